@@ -56,8 +56,8 @@ test('the data at risk is what the last backup lacks', () => {
 })
 
 test('a damaged backup is not shown as verified', () => {
-  const b: Backup = { share: 'b', at: at(0), verifiedAt: at(0) }
-  expect(stateOf(b)[0]).toBe('healthy')
+  const b: Backup = { share: 'b', at: at(0), verifiedAt: at(0), view: 2, seqno: 47 }
+  expect(stateOf(b)).toEqual(['healthy', 'Up to 2.47'])
   expect(stateOf({ ...b, damage: 'a file is missing' })).toEqual(['failed', 'Damaged'])
 })
 

@@ -19,6 +19,8 @@ type Check struct {
 
 	// Trusted is the fingerprint of the trusted key that has signed. It is nil after Options.WithoutKey.
 	Trusted *string `json:"trusted"`
+	// Contains is that of Options. If it is zero, nothing shows that Good is the ledger's end.
+	Contains synod.TxID `json:"-"`
 	// Warnings tell the user what the check could not show, and what would hinder a restore.
 	Warnings []string `json:"warnings,omitempty"`
 }

@@ -10,6 +10,7 @@ import (
 	"os"
 
 	"synod/internal/base/ctxtime"
+	"synod/internal/verify/ledgercheck"
 )
 
 // Fetch copies a backup to dir/ledger and dir/snapshots, and verifies it: each file against the manifest,
@@ -23,7 +24,10 @@ func Fetch(ctx context.Context, st Store, name, dir string, o Options) (*Check, 
 	if err != nil {
 		return nil, err
 	}
-	files, _, err := m.contents(ctx, st, 1)
+	if o.First > 1 && m.Last < o.First {
+		return nil, fmt.Errorf("%w: it ends at entry %d, before the checkpoint: %w", ErrUnexpected, m.Last, ledgercheck.ErrNotContinued)
+	}
+	files, _, err := m.contents(ctx, st, max(o.First, 1))
 	if err != nil {
 		return nil, err
 	}
@@ -31,7 +35,9 @@ func Fetch(ctx context.Context, st Store, name, dir string, o Options) (*Check, 
 		return nil, err
 	}
 	whole := *m
-	whole.Files, whole.Earlier = files, nil
+	if o.First <= 1 {
+		whole.Files, whole.Earlier = files, nil
+	}
 	found, err := whole.verifyIn(ctx, st, dir, files, &Progress{}, o)
 	switch {
 	case errors.Is(err, ErrDamaged), errors.Is(err, ErrUnexpected):

@@ -34,6 +34,10 @@ type Options struct {
 	// Contains and Sparse are those of ledgercheck.Options.
 	Contains synod.TxID
 	Sparse   bool
+	// Around adds the caller's own options to the check of the ledger. It may be nil.
+	Around func(ledgercheck.Checker) ledgercheck.Checker
+	// First makes Fetch leave out the ledger files before this entry, for which Around has a checkpoint.
+	First synod.SeqNo
 	// ForRestore ignores the manifest's certificate, because a recovery takes the ledger's. In a backup that was
 	// made during a recovery, the manifest already names the next service.
 	ForRestore bool
@@ -70,7 +74,7 @@ func (m *Manifest) verifyIn(ctx context.Context, st Store, dir string, files []F
 	}
 	found := &Check{
 		Manifest: Unsigned{Manifest: m}, Files: countOf(m.Earlier, m.Files), Bytes: m.SizeBytes(),
-		Entries: report.Entries, Good: report.Good, Services: report.Services, Trusted: report.Trusted,
+		Entries: report.Entries, Good: report.Good, Services: report.Services, Trusted: report.Trusted, Contains: o.Contains,
 	}
 	if err := m.compareService(found, o); err != nil {
 		return nil, err
@@ -113,6 +117,9 @@ func (m *Manifest) verifyLedger(ctx context.Context, st Store, dir string, files
 		}
 		verify = ledgercheck.Inspect
 	}
+	if o.Around != nil {
+		verify = o.Around(verify)
+	}
 	if err := m.download(ctx, st, files, dir); err != nil {
 		return nil, err
 	}
@@ -120,7 +127,7 @@ func (m *Manifest) verifyLedger(ctx context.Context, st Store, dir string, files
 	switch {
 	case err == nil, isLocalFault(ctx, err):
 		return report, err
-	case errors.As(err, new(*ledgercheck.MissingTransaction)):
+	case errors.As(err, new(*ledgercheck.MissingTransaction)), o.Around != nil && errors.Is(err, ledgercheck.ErrNotContinued):
 		return nil, fmt.Errorf("%w: %w", ErrUnexpected, err)
 	case errors.As(err, new(*ledgercheck.Mismatch)):
 		return nil, fmt.Errorf("%w: %s", ErrUnexpected, err.Error()) // its hint is for the files of a node

@@ -14,6 +14,9 @@ type BackupSigner struct {
 	ServiceKey string `json:"serviceKey,omitempty"` // the fingerprint of the key that has signed
 	// Trusted is ServiceKey if the server's records of networks have that key. If it is nil, the backup is only consistent.
 	Trusted *string `json:"trusted"`
+	// Recorded is the last transaction that the server has recorded for the backup, and has found in it. If it is "",
+	// nothing shows that the backup was not cut.
+	Recorded string `json:"recorded,omitempty"`
 	// Warnings say what the check could not show, and what would hinder a restore.
 	Warnings []string `json:"warnings,omitempty"`
 }

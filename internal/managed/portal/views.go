@@ -266,7 +266,7 @@ func (p *Portal) backups(_ http.ResponseWriter, r *http.Request, n model.Network
 	for _, b := range all {
 		// By the network: another's name may begin with this one's.
 		if strings.EqualFold(b.Network, n.ID.ResourceID()) && (!b.Continuous || b.Damage != "") {
-			if then, ok := made[b.Share]; ok && b.Damage == "" {
+			if then, ok := made[b.Share]; ok && b.Damage == "" && b.Seqno == then.Seqno {
 				b.View, b.VerifiedAt = then.View, then.VerifiedAt
 			}
 			b.Target = "" // may hold a token

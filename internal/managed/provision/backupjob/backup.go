@@ -73,6 +73,10 @@ func (r *Runner) backUp(ctx context.Context, n model.Network, op model.Operation
 	record := recordOf(made.Manifest, address)
 	record.View, record.VerifiedAt = uint64(check.Good.View), r.o.Now().UTC()
 	r.recordBackup(n, record)
+	err = r.saveMade(ctx, n.ID, st, record)
+	if err != nil {
+		left += ". The server could not record where it ends: " + err.Error()
+	}
 	if in.Scheduled {
 		if err := prune(ctx, st, n, record.Share); err != nil {
 			r.o.Log.WarnContext(ctx, "failed to delete old backups", "network", n.ID.Name, "err", err.Error())

@@ -1,6 +1,7 @@
 package backupjob
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"maps"
@@ -87,7 +88,7 @@ func (r *Runner) recordsIn(ctx context.Context, st backup.Store, address string)
 		}
 		records = append(records, record)
 	}
-	return records, ctx.Err()
+	return records, cmp.Or(r.compareWithMade(ctx, st, address, records), ctx.Err())
 }
 
 // attribute finds the network of a backup whose manifest is damaged. The network and the time decide who may see it.

@@ -13,6 +13,6 @@
 //
 // Goroutines: [Runner.Run] has one for each continuous backup and each survey. Several goroutines may use a Runner.
 //
-// Reading order: runner.go, state.go, schedule.go; backup.go, rotate.go, base.go, files.go (whole backups); continuous.go, chain.go
+// Reading order: runner.go, state.go, schedule.go; backup.go, rotate.go, base.go, made.go, files.go (whole backups); continuous.go, chain.go
 // (continuous ones); owner.go, order.go, retention.go; survey.go, damage.go, report.go (their health); stores.go, stage.go, rehearse.go.
 package backupjob

@@ -103,6 +103,9 @@ func (r *Runner) Rehearse(ctx context.Context, n model.Network, op model.Operati
 	took := time.Since(began).Round(time.Millisecond)
 	report("RecoverNode", model.OperationSucceeded, fmt.Sprintf("the node serves all transactions up to %s", reached))
 	message := fmt.Sprintf("backup %s: %d entries %s, served by a recovered node after %v", in.Share, check.Entries, check.Verdict(), took)
+	if check.Contains.IsZero() {
+		message += ". The server has no record of where this backup has ended, so nothing shows that it was not cut"
+	}
 	return json.Marshal(model.RehearsalResult{MessageResult: model.MessageResult{Message: message}, BackupSigner: signerOf(check)})
 }
 

@@ -41,6 +41,7 @@ func TestNetworkUsesItsOwnDirectoryOfAStore(t *testing.T) {
 		}
 	}
 	m := New(Options{
+		Store:  &rig{n: model.Network{ID: model.NetworkID{Group: "b", Name: "bank"}}},
 		Stores: backup.Policy{Named: map[string]backup.Store{"default": f}}, Log: slog.New(slog.DiscardHandler),
 	})
 	if st, err := m.storeOf(model.NetworkID{Group: "b", Name: "bank"}, ""); err != nil || st != f.of["b/bank"] {

@@ -137,7 +137,8 @@ type surveyor struct {
 	r     *Runner
 	n     model.Network
 	st    backup.Store
-	names []string // of namesOf
+	names []string                      // of namesOf
+	made  map[string]model.BackupRecord // of madeBy
 	found survey
 }
 
@@ -147,6 +148,10 @@ func (v *surveyor) run(ctx context.Context, shown []model.BackupRecord) (err err
 		return err
 	}
 	if v.names, err = namesOf(ctx, v.st, v.n.ID); err != nil {
+		return err
+	}
+	v.made, err = v.r.madeBy(ctx, v.n, v.st, v.target)
+	if err != nil {
 		return err
 	}
 	v.continuous.Verification = new(trusting(keysOf(v.n)))
@@ -170,10 +175,7 @@ func (v *surveyor) check(ctx context.Context, scrubber *backup.Scrubber, name st
 		return model.BackupRecord{}, err
 	}
 	if e.Damage == "" {
-		if scrubber == &v.whole {
-			v.compareWithBase(ctx, e.Manifest)
-		}
-		e.Damage, err = scrubber.Step(ctx, v.st, e.Manifest, v.r.o.Now())
+		e.Damage, err = v.findDamage(ctx, scrubber, e.Manifest)
 		if e.Damage == "" {
 			return recordOfEntry(e, v.target), err
 		}
@@ -184,6 +186,18 @@ func (v *surveyor) check(ctx context.Context, scrubber *backup.Scrubber, name st
 	}
 	v.found.lost[name] = true
 	return recordOfEntry(e, v.target), nil
+}
+
+// findDamage marks a damaged backup in its store, and returns the damage.
+func (v *surveyor) findDamage(ctx context.Context, scrubber *backup.Scrubber, m *backup.Manifest) (string, error) {
+	cut := cutSince(v.made[m.Name], uint64(m.Last))
+	if cut != nil {
+		return cut.Error(), m.Mark(ctx, v.st, backup.BadOrigin, cut)
+	}
+	if scrubber == &v.whole {
+		v.compareWithBase(ctx, m)
+	}
+	return scrubber.Step(ctx, v.st, m, v.r.o.Now())
 }
 
 // compareWithBase decides whether the scrubber must verify the newest whole backup. The digests are enough while its

@@ -2,7 +2,6 @@ package backupjob
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
 	"slices"
 	"strings"
@@ -88,39 +87,16 @@ func (r *Runner) keysByName(ctx context.Context, networks []model.Network, st ba
 			}
 			continue
 		}
-		made, err := r.madeBy(ctx, n)
+		made, err := r.madeBy(ctx, n, st, from.Target)
 		if err != nil {
 			return nil, last, err
 		}
-		for _, b := range made {
-			if b.Share == from.Share && sameStore(b.Target, from.Target) {
-				return keysOf(n), synod.TxID{View: synod.View(b.View), SeqNo: synod.SeqNo(b.Seqno)}, nil
-			}
+		b, found := made[from.Share]
+		if found {
+			return keysOf(n), lastOf(b), nil
 		}
 	}
 	return keys, last, nil
-}
-
-// madeBy returns the backups that the server remembers to have made and verified for a network.
-func (r *Runner) madeBy(ctx context.Context, n model.Network) ([]model.BackupRecord, error) {
-	ops, err := r.o.Store.Operations(ctx, n.ID, -1) // all: the store keeps a bounded number
-	if err != nil {
-		return nil, err
-	}
-	var made []model.BackupRecord
-	if last := n.Status.LastBackup; last != nil {
-		made = append(made, *last)
-	}
-	for _, op := range ops {
-		var result model.MessageResult
-		if op.Kind == model.KindBackup && json.Unmarshal(op.Result, &result) == nil && result.Backup != nil {
-			made = append(made, *result.Backup)
-		}
-	}
-	// A record without a view repeats a manifest. An older one is that of a deleted network with the same name.
-	return slices.DeleteFunc(made, func(b model.BackupRecord) bool {
-		return b.View == 0 || b.At.Before(n.CreatedAt) || b.At.Before(n.Status.MadeAt) || n.Status.ServiceCertificate == ""
-	}), nil
 }
 
 // keysByManifest returns the keys of the networks that have had the service of a manifest. If these have other
@@ -162,5 +138,9 @@ func (r *Runner) verify(ctx context.Context, st backup.Store, from model.Restore
 
 // signerOf tells clients who has signed a backup.
 func signerOf(found *backup.Check) model.BackupSigner {
-	return model.BackupSigner{ServiceKey: found.Service().KeyID, Trusted: found.Trusted, Warnings: found.Warnings}
+	signer := model.BackupSigner{ServiceKey: found.Service().KeyID, Trusted: found.Trusted, Warnings: found.Warnings}
+	if !found.Contains.IsZero() {
+		signer.Recorded = found.Contains.String()
+	}
+	return signer
 }

@@ -41,8 +41,10 @@ const recentOf = (n: api.Network) => n.status.conditions?.find(c => c.type === '
 export function stateOf(b: api.Backup): ['failed' | 'healthy' | 'unknown', string] {
   if (b.damage) return ['failed', 'Damaged']
   if (b.noRecoveryShares) return ['failed', 'No recovery shares']
-  return b.verifiedAt && !b.verifiedAt.startsWith('0001') ? ['healthy', 'By the server'] : ['unknown', 'Not known']
+  return isVerified(b) ? ['healthy', `Up to ${b.view}.${b.seqno}`] : ['unknown', 'Not known']
 }
+
+const isVerified = (b: api.Backup) => !!b.view && !!b.verifiedAt && !b.verifiedAt.startsWith('0001')
 
 // lossOf says what is gone if all nodes are lost now.
 export function lossOf(n: api.Network, now: number): { text: string; note: string; tone?: 'failed' } {
@@ -109,8 +111,8 @@ export function Backups({ n }: PageProps) {
           label="Last backup"
           value={last ? ago(Date.parse(last.at) - now) : 'never'}
           note={
-            last?.verifiedAt && !last.verifiedAt.startsWith('0001')
-              ? 'checked by the server'
+            last && isVerified(last)
+              ? `checked by the server up to ${last.view}.${last.seqno}`
               : last
                 ? last.continual
                   ? 'copied as the ledger grows'
