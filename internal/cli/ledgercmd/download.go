@@ -14,13 +14,16 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 
 	"synod"
 	"synod/client"
 	"synod/internal/base/hint"
+	"synod/internal/base/progress"
 	"synod/internal/cli/command"
+	"synod/internal/cli/verdict"
 	"synod/internal/net/download"
 	"synod/internal/node/nodewire"
 	"synod/internal/store/ledger"
@@ -42,6 +45,8 @@ continues the previous file. Then verifies the whole directory with
 --service-cert, also the files that were there before. Exit code 3: a file was
 damaged or changed. Remove it and the later ones, and run the command again.
 
+` + verdict.CheckpointHelp + `
+
 Needs a member's certificate (--as), or an interface with LedgerChunkRead in
 enabled_operator_features.`,
 		Example: "  synod ledger download backup/ledger --as keys/member0 --service-cert service_cert.pem",
@@ -51,7 +56,12 @@ enabled_operator_features.`,
 	n.NoTimeout(c)
 	as := c.Flags().String("as", "", "use the client certificate NAME_cert.pem with NAME_privk.pem")
 	from := c.Flags().Uint64("from", 1, "first entry, if the directory is empty")
+	check := verdict.AddCheckpoint(env, c)
 	c.RunE = func(cmd *cobra.Command, a []string) error {
+		err := check.Prepare()
+		if err != nil {
+			return err
+		}
 		opts, err := env.Keys().ClientCertificate(*as)
 		if err != nil {
 			return err
@@ -62,6 +72,8 @@ enabled_operator_features.`,
 		}
 		defer done()
 		d := &ledgerCopy{client: cl, dir: a[0], next: synod.SeqNo(*from), part: partBytes}
+		commit, _ := nodewire.ReadCommit(ctx, cl.Get) // without it, the progress has no total
+		d.committed = commit.SeqNo
 		if err := d.run(ctx); err != nil {
 			return err
 		}
@@ -69,10 +81,20 @@ enabled_operator_features.`,
 		if err != nil {
 			return err
 		}
-		r, err := checker(ctx, ledgercheck.Options{Part: &ledgercheck.Part{}}, d.dir) // from whichever entry it begins with
+		var o ledgercheck.Options
+		if check.Checkpoint == "" {
+			o.Part = &ledgercheck.Part{} // from whichever entry the directory begins with
+		} else if d.first > 1 && check.First() == 1 {
+			return command.Usagef(cmd, "a new checkpoint needs the ledger from entry 1, but %s begins with entry %d: leave out --checkpoint", d.dir, d.first)
+		}
+		err = check.Run(ctx, func() error {
+			_, err := check.Around(checker)(ctx, o, d.dir)
+			return err
+		})
 		if err != nil {
 			return command.LedgerError(err)
 		}
+		r := check.Ledger
 		command.NoteFloor(env, r)
 		command.WarnOfUnchecked(env, r)
 		command.WarnOfUnreadFiles(env, r)
@@ -80,15 +102,20 @@ enabled_operator_features.`,
 			command.Warn(env, "%s", command.UnsignedEntries(r))
 		}
 		committed := compareWithCommit(ctx, env, cl, r.Good)
-		first, verdict := r.Chunks[0].First, "verified"
+		first, state := min(d.first, r.Chunks[0].First), "verified"
 		if first > 1 {
-			verdict = fmt.Sprintf("lacks entries 1 to %d, and is verified from %d", first-1, first)
+			state = fmt.Sprintf("lacks entries 1 to %d, and is verified from %d", first-1, first)
 		}
 		result := map[string]any{
 			"fetched": d.fetched, "bytes": d.bytes, "from": first, "to": d.next - 1, "verified_to": r.Good, "committed": committed, "trusted": r.Trusted,
 		}
-		return p.Line(result, "fetched %d files, %d bytes; the directory ends at entry %d, %s up to %s\n%s",
-			len(d.fetched), d.bytes, d.next-1, verdict, r.Good, command.WhoseLedger(r))
+		if !r.After.IsZero() {
+			result["after"] = r.After
+		}
+		var ranges strings.Builder
+		check.PrintRanges(&ranges)
+		return p.Line(result, "fetched %d files, %d bytes; the directory ends at entry %d, %s up to %s\n%s%s",
+			len(d.fetched), d.bytes, d.next-1, state, r.Good, &ranges, command.WhoseLedger(r))
 	}
 	return c
 }
@@ -128,6 +155,20 @@ type ledgerCopy struct {
 	fetched []string
 	bytes   int64
 	part    int64 // see partBytes
+
+	// These are for the progress. It counts entries, because a node does not say how large its ledger is.
+	committed, start synod.SeqNo
+	began            time.Time
+}
+
+//nolint:gosec // the numbers are only shown
+func (d *ledgerCopy) reportProgress(ctx context.Context) {
+	done, total := int64(d.next-d.start), int64(max(d.committed+1, d.next)-d.start)
+	if d.committed == 0 {
+		total = 0
+	}
+	left := progress.Estimate(done, total, time.Since(d.began))
+	progress.Report(ctx, progress.Status{Step: "downloading the ledger", Done: done, Total: total, Left: left, Entries: true})
 }
 
 const partsDir = ".download"
@@ -150,6 +191,7 @@ func (d *ledgerCopy) run(ctx context.Context) error {
 	if len(files) > 0 {
 		d.first, d.next = files[0].First, files[len(files)-1].Last+1
 	}
+	d.start, d.began = d.next, time.Now()
 	for {
 		name, err := d.chunk(ctx)
 		if wire := (*synod.Error)(nil); errors.As(err, &wire) && wire.Status == http.StatusNotFound && wire.Code == synod.CodeResourceNotFound {
@@ -226,6 +268,7 @@ func (d *ledgerCopy) fill(ctx context.Context, f *os.File, path string, name led
 		at = 0
 	}
 	get := func(ctx context.Context, at int64) (*http.Response, error) {
+		d.reportProgress(ctx)
 		span := fmt.Sprintf("bytes=%d-%d", at, min(at+d.part, size)-1)
 		resp, err := d.client.Do(ctx, client.Request{Path: path, Header: http.Header{"Range": {span}}})
 		if err != nil {

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"synod/client"
+	"synod/internal/base/progress"
 	"synod/internal/managed/provision/provisiontest"
 	"synod/internal/store/ledger"
 )
@@ -39,7 +40,9 @@ func TestDownloadGoesOnOverASlowLinkThatBreaks(t *testing.T) {
 	}
 	defer cl.Close()
 	d := &ledgerCopy{client: cl, part: partBytes}
-	if err := errors.Join(d.fill(t.Context(), f, "/", name, size), f.Close()); err != nil || d.bytes != size {
-		t.Errorf("got %d bytes and %v, want %d", d.bytes, err, size)
+	var reports int
+	ctx := progress.Listen(t.Context(), func(progress.Status) { reports++ })
+	if err := errors.Join(d.fill(ctx, f, "/", name, size), f.Close()); err != nil || d.bytes != size || reports < 2 {
+		t.Errorf("got %d bytes, %d reports of progress and %v, want %d bytes, and a report for each part", d.bytes, reports, err, size)
 	}
 }

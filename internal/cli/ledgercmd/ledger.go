@@ -12,6 +12,7 @@ import (
 	"synod"
 	"synod/internal/base/hint"
 	"synod/internal/cli/command"
+	"synod/internal/cli/verdict"
 	"synod/internal/store/ledger"
 	"synod/internal/verify/ledgercheck"
 )
@@ -168,23 +169,13 @@ func printEntry(p *command.Printer, out *checkedEntry, origin string) error {
 	fmt.Fprintf(w, "origin      %s\n", origin)
 	fmt.Fprintf(w, "leaf        %s\nwrite set   %s\nclaims      %s\n", out.Leaf, out.WriteSet, out.ClaimsDigest)
 	for _, m := range out.Tables {
-		fmt.Fprintln(w, oneLine(m.Name))
+		fmt.Fprintln(w, verdict.OneLine(m.Name))
 		for _, wr := range m.Writes {
-			fmt.Fprintf(w, "  %s = %s\n", oneLine(wr.Key), oneLine(wr.Text()))
+			fmt.Fprintf(w, "  %s = %s\n", verdict.OneLine(wr.Key), verdict.OneLine(wr.Text()))
 		}
 		for _, k := range m.Removes {
-			fmt.Fprintf(w, "  %s removed\n", oneLine(k))
+			fmt.Fprintf(w, "  %s removed\n", verdict.OneLine(k))
 		}
 	}
 	return nil
-}
-
-// oneLine cuts long values of a table for the screen; -o json shows them whole.
-func oneLine(s string) string {
-	const shownMax = 160 // runes
-	s = strings.NewReplacer("\r", `\r`, "\n", `\n`).Replace(s)
-	if r := []rune(s); len(r) > shownMax {
-		return string(r[:shownMax]) + "…"
-	}
-	return s
 }

@@ -17,6 +17,7 @@ import (
 	"synod/internal/base/hint"
 	"synod/internal/base/textfile"
 	"synod/internal/cli/command"
+	"synod/internal/cli/verdict"
 	"synod/internal/crypto/trusted"
 	"synod/internal/verify/report"
 	"synod/receipt"
@@ -232,7 +233,7 @@ func printVerdict(p *command.Printer, v *report.Receipt) error {
 		fmt.Fprintln(p.Out, "NOT verified")
 	}
 	for _, s := range v.Steps {
-		if _, err := fmt.Fprintf(p.Out, "%-11s  %s%s\n", s.Result, s.Name, command.Prefixed(": ", oneLine(s.Value))); err != nil {
+		if _, err := fmt.Fprintf(p.Out, "%-11s  %s%s\n", s.Result, s.Name, command.Prefixed(": ", verdict.OneLine(s.Value))); err != nil {
 			return err
 		}
 	}

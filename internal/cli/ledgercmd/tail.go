@@ -12,6 +12,7 @@ import (
 	"synod"
 	"synod/client"
 	"synod/internal/cli/command"
+	"synod/internal/cli/verdict"
 	"synod/internal/verify/report"
 )
 
@@ -85,15 +86,15 @@ func printEvent(p *command.Printer, e client.Event) error {
 	}
 	var change client.Change
 	if err := json.Unmarshal(e.Data, &change); err != nil || change.TransactionID != e.ID {
-		_, err := fmt.Fprintf(p.Out, "%s  %s\n", e.ID, oneLine(report.Printable(e.Data)))
+		_, err := fmt.Fprintf(p.Out, "%s  %s\n", e.ID, verdict.OneLine(report.Printable(e.Data)))
 		return err
 	}
 	for _, w := range change.Writes {
-		text := "= " + oneLine(report.Printable(w.Value))
+		text := "= " + verdict.OneLine(report.Printable(w.Value))
 		if w.Deleted {
 			text = "removed"
 		}
-		if _, err := fmt.Fprintf(p.Out, "%s  %s  %s %s\n", e.ID, oneLine(report.Printable([]byte(w.Map))), oneLine(report.Printable(w.Key)), text); err != nil {
+		if _, err := fmt.Fprintf(p.Out, "%s  %s  %s %s\n", e.ID, verdict.OneLine(report.Printable([]byte(w.Map))), verdict.OneLine(report.Printable(w.Key)), text); err != nil {
 			return err
 		}
 	}

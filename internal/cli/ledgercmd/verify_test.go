@@ -118,7 +118,7 @@ func TestInterruptedVerifySavesWholeFiles(t *testing.T) {
 		err        error
 	}{
 		{"in the first file", "", 5, 0, context.Canceled},
-		{"before the trusted identity", cert, 22, 0, context.Canceled},
+		{"before the trusted identity", cert, 15, 11, context.Canceled},
 		{"in the third file", "", 22, 20, context.Canceled},
 		{"before the checkpoint's end", "", 2, 20, context.Canceled},
 		{"in the last file", cert, int(whole.Entries) - 12, end.Through.SeqNo, context.Canceled}, //nolint:gosec // a small test ledger
@@ -135,5 +135,34 @@ func TestInterruptedVerifySavesWholeFiles(t *testing.T) {
 	}
 	if !reflect.DeepEqual(&saved, end) {
 		t.Errorf("got %+v, want %+v", saved, end)
+	}
+}
+
+// A host shows other files to a run that is interrupted before the trusted key has signed.
+func TestProgressInOtherFilesDoesNotCountAgainstTheLedger(t *testing.T) {
+	t.Parallel()
+	const dir, other = "../../node/testdata/ccf-releases/7/ledger", "../../store/ledger/testdata/ledger"
+	whole := testkit.Must(ledgercheck.Inspect(t.Context(), ledgercheck.Options{}, dir))
+	file, cert := filepath.Join(t.TempDir(), "verified.json"), filepath.Join(t.TempDir(), "cert.pem")
+	testkit.NoError(t, os.WriteFile(cert, []byte(whole.Services[len(whole.Services)-1].Certificate), 0o600))
+	verify := func(ctx context.Context, dir string) (string, error) {
+		var out bytes.Buffer
+		c := newLedgerVerify(&command.Env{Stdout: &out, Stderr: &out, Getenv: func(string) string { return "" }})
+		c.SilenceErrors, c.SilenceUsage = true, true
+		c.SetArgs([]string{dir, "--checkpoint", file, "--service-cert", cert})
+		err := c.ExecuteContext(ctx)
+		return out.String(), err
+	}
+	out, err := verify(&interruption{t.Context(), 22}, other)
+	if !errors.Is(err, context.Canceled) || !strings.Contains(out, "checked only up to 2.20") {
+		t.Fatalf("got %v and\n%s\nwant saved progress", err, out)
+	}
+	out, err = verify(t.Context(), dir)
+	if err != nil || !strings.Contains(out, "read again") || !strings.Contains(out, "\nverified: ") || strings.Contains(out, "stands in") {
+		t.Fatalf("got %v and\n%s\nwant a run from the first entry", err, out)
+	}
+	out, err = verify(t.Context(), other)
+	if !errors.As(err, new(*command.UnverifiedError)) || strings.Contains(out, "read again") {
+		t.Errorf("after a complete run: got %v and\n%s\nwant a refusal of the other files", err, out)
 	}
 }

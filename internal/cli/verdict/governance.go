@@ -1,4 +1,4 @@
-package ledgercmd
+package verdict
 
 import (
 	"fmt"
@@ -52,7 +52,7 @@ func printHistory(w io.Writer, r *governance.Report) {
 }
 
 func printFinding(w io.Writer, f governance.Finding) {
-	fmt.Fprintf(w, "  !! %s %s: %s\n", f.TxID, f.Kind, oneLine(report.Printable([]byte(f.Text))))
+	fmt.Fprintf(w, "  !! %s %s: %s\n", f.TxID, f.Kind, OneLine(report.Printable([]byte(f.Text))))
 }
 
 // eventLine says when, who, and what.
@@ -64,7 +64,7 @@ func eventLine(e governance.Event) string {
 	if e.Member != "" {
 		who = "member " + report.Printable([]byte(command.ShortID(string(e.Member))))
 		if len(e.MemberData) > 0 {
-			who += " " + oneLine(report.Printable(e.MemberData))
+			who += " " + OneLine(report.Printable(e.MemberData))
 		}
 	}
 	if e.ByKeeper {
@@ -78,7 +78,7 @@ func eventLine(e governance.Event) string {
 		s += " " + report.Printable([]byte(command.ShortID(e.Proposal)))
 	}
 	if len(e.Actions) > 0 {
-		s += ": " + oneLine(report.Printable([]byte(strings.Join(e.Actions, ", "))))
+		s += ": " + OneLine(report.Printable([]byte(strings.Join(e.Actions, ", "))))
 	}
 	if e.State != "" {
 		s += ", " + string(e.State)
