@@ -3,6 +3,7 @@ package managedcmd
 import (
 	"bytes"
 	"context"
+	"encoding/json"
 	"errors"
 	"os"
 	"path/filepath"
@@ -109,5 +110,29 @@ func TestBackupVerifyGoesOnWithoutFetchingAgain(t *testing.T) {
 	left := testkit.Must(os.ReadDir(filepath.Dir(checkpoint)))
 	if len(left) != 1 {
 		t.Errorf("got %v, want only the checkpoint", left)
+	}
+}
+
+// A continuous backup has the nodes' open file in pieces, and later joins them.
+func TestCheckpointOutlastsThePiecesOfABackup(t *testing.T) {
+	t.Parallel()
+	s, checkpoint, joined := newStoredBackups(t), filepath.Join(t.TempDir(), "verified.json"), t.TempDir()
+	st := testkit.Must(openStore("file://" + s.dir))
+	m := testkit.Must(backup.Read(t.Context(), st, "whole"))
+	m.Open, m.Continuous = 21, true
+	testkit.NoError(t, os.WriteFile(filepath.Join(s.dir, "whole", "manifest.json"), testkit.Must(json.Marshal(m)), 0o600))
+	options := []string{"--checkpoint", checkpoint, "--governance"}
+	whole, _, err := s.verify(t.Context(), append([]string{"whole"}, options...)...)
+	testkit.NoError(t, err)
+	history, _, _ := strings.Cut(whole, "consistent: ")
+	s.wantOutput(append([]string{"whole"}, options...), history, "the checkpoint stands in")
+
+	s.wantOutput([]string{"whole", "--to", joined})
+	m = testkit.Must(backup.Append(t.Context(), st, "joined", backup.Dirs{Ledgers: []string{filepath.Join(joined, "ledger")}}, backup.About{Now: time.Now()}))
+	if len(m.Files) != 3 {
+		t.Fatalf("got %v, want two files and the joined pieces", m.Files)
+	}
+	for range 2 {
+		s.wantOutput(append([]string{"joined"}, options...), history, "the checkpoint stands in")
 	}
 }

@@ -45,7 +45,9 @@ func Fetch(ctx context.Context, st Store, name, dir string, o Options) (*Check, 
 	case err != nil:
 		return nil, err
 	}
-	err = m.joinPieces(ctx, dir)
+	if o.First <= 1 { // otherwise some pieces may be left out, and no node can use the files
+		err = m.joinPieces(ctx, dir)
+	}
 	if err != nil {
 		return nil, err
 	}

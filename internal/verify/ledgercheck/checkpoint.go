@@ -104,7 +104,11 @@ func (d *reader) resume(from *Checkpoint) (err error) {
 		return fmt.Errorf("the checkpoint is unusable: %w", err)
 	}
 	r := d.report
-	i := slices.IndexFunc(r.Chunks, func(c ledger.Chunk) bool { return c.First > from.After.SeqNo })
+	// A continuous backup joins its last files, so an auditor's checkpoint can fall within a file. Callers without Save
+	// take each file of the report as verified, and so must begin with a whole one.
+	i := slices.IndexFunc(r.Chunks, func(c ledger.Chunk) bool {
+		return c.First > from.After.SeqNo || (d.options.Save != nil && c.Committed && c.Last > from.After.SeqNo)
+	})
 	if i >= 0 && r.Chunks[i].First > from.After.SeqNo+1 {
 		return fmt.Errorf("entries %d to %d are missing, with which the checkpoint continues: %w", from.After.SeqNo+1, r.Chunks[i].First-1, ErrNotContinued)
 	}

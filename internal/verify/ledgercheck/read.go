@@ -116,6 +116,9 @@ func (d *reader) chunks() error {
 		return fmt.Errorf("no ledger files in %s", strings.Join(d.dirs, ", "))
 	}
 	before := ledger.Chunk{Last: d.start.After.SeqNo, Committed: true}
+	if d.options.From != nil {
+		before.Last = r.Chunks[0].First - 1 // see resume
+	}
 	for i := range r.Chunks {
 		c := &r.Chunks[i]
 		if d.partEndsBefore(*c) {
@@ -163,6 +166,10 @@ func (d *reader) chunk(c *ledger.Chunk, last bool) error {
 			Hint: "the file is truncated or an older copy: restore it from a backup or another node",
 		}
 	}
+	err = d.skipEarlier(*c, s)
+	if err != nil {
+		return err
+	}
 	for {
 		at := s.Offset()
 		e, err := s.Next()
@@ -179,6 +186,20 @@ func (d *reader) chunk(c *ledger.Chunk, last bool) error {
 			return err
 		}
 	}
+}
+
+// skipEarlier passes over the entries of a file for which the run's checkpoint stands in.
+func (d *reader) skipEarlier(c ledger.Chunk, s *ledger.Scanner) error {
+	for seqno := c.First; d.options.From != nil && seqno <= d.options.From.After.SeqNo; seqno++ {
+		_, err := s.Next()
+		if errors.Is(err, io.EOF) {
+			err = &ledger.CorruptError{SeqNo: seqno, Reason: "ends before its name says", Hint: "the file was truncated or renamed: restore it from a backup or another node"}
+		}
+		if err != nil {
+			return inFile(err, c.File)
+		}
+	}
+	return nil
 }
 
 func (d *reader) entry(c *ledger.Chunk, at, end int64, e *ledger.Entry) error {

@@ -66,7 +66,7 @@ func (d *reader) saveLast(result error) error {
 		return cmp.Or(d.saveProgress(), result)
 	case result != nil:
 		return result
-	case d.next != nil:
+	case d.next != nil && (d.options.From == nil || d.next.Through.SeqNo >= d.options.From.Through.SeqNo):
 		next, err := d.withVisit()
 		if err == nil {
 			err = d.options.Save(&next)

@@ -75,10 +75,10 @@ func (d *reader) visitRest() error {
 	return d.visitBefore(math.MaxUint64, d.report.Good.SeqNo, meter)
 }
 
-// visitBefore reads the files again that begin before an entry. good is the last entry that counts as signed.
+// visitBefore reads the files again that end before an entry. good is the last entry that counts as signed.
 func (d *reader) visitBefore(end, good synod.SeqNo, meter *progress.Meter) error {
 	for _, c := range d.report.Chunks[d.visited:] {
-		if len(d.batches) == 0 || c.First >= end {
+		if len(d.batches) == 0 || c.Last >= end {
 			break
 		}
 		err := d.visitChunk(c, good, meter)
@@ -97,8 +97,12 @@ func (d *reader) visitChunk(c ledger.Chunk, good synod.SeqNo, meter *progress.Me
 	}
 	defer f.Close()
 	tree := d.visitTree
+	err = d.skipEarlier(c, s)
+	if err != nil {
+		return err
+	}
 	var held []Entry
-	for seqno := c.First; len(d.batches) > 0 && (c.Last == 0 || seqno <= c.Last); seqno++ {
+	for seqno := max(c.First, d.start.After.SeqNo+1); len(d.batches) > 0 && (c.Last == 0 || seqno <= c.Last); seqno++ {
 		at := ledger.Place{File: c.File, Offset: s.Offset()}
 		e, err := s.Next()
 		if err != nil {
