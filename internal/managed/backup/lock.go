@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"slices"
 	"time"
 
@@ -47,6 +48,8 @@ type Locked struct {
 	Until time.Time   `json:"until"`
 	Last  synod.SeqNo `json:"last"`
 	Open  synod.SeqNo `json:"open,omitempty"` // as in the manifest
+	// Rest leads to the earlier files, which LockSome has left for its next call.
+	Rest *Earlier `json:"-"`
 }
 
 // from returns the entry from which on the files and lists of a later manifest may be new.
@@ -63,6 +66,19 @@ func (l Locked) from(m *Manifest) synod.SeqNo {
 // was is the result for the previous backup, or zero. Lock retains files for up to one more period, so
 // that most calls change only the new ones. The result is zero if the store does not retain the manifest.
 func Lock(ctx context.Context, st Store, m *Manifest, was Locked) (Locked, error) {
+	return lock(ctx, st, m, was, math.MaxInt)
+}
+
+// lockStepFiles is the number of files after which LockSome reads no further list.
+const lockStepFiles = 200
+
+// LockSome is Lock for a continuous backup, which copies nothing while its locks are extended. With many files, that
+// would take hours. So each call retains the new files, and only some of the earlier ones. Call it until Rest is nil.
+func LockSome(ctx context.Context, st Store, m *Manifest, was Locked) (Locked, error) {
+	return lock(ctx, st, m, was, lockStepFiles)
+}
+
+func lock(ctx context.Context, st Store, m *Manifest, was Locked, stepFiles int) (Locked, error) {
 	locker, ok := st.(Locker)
 	if !ok {
 		return Locked{}, nil
@@ -72,7 +88,7 @@ func Lock(ctx context.Context, st Store, m *Manifest, was Locked) (Locked, error
 		return Locked{}, err
 	}
 	if !was.Until.Before(want.Until) {
-		locked, err := m.retain(ctx, st, locker, was.from(m), Retention{Mode: want.Mode, Until: was.Until})
+		locked, err := m.retain(ctx, st, locker, was, Retention{Mode: want.Mode, Until: was.Until}, stepFiles)
 		if !errors.Is(err, errRetentionDenied) {
 			return locked, err
 		}
@@ -83,7 +99,7 @@ func Lock(ctx context.Context, st Store, m *Manifest, was Locked) (Locked, error
 	for _, ahead := range []time.Duration{most, most / 4, most / 32, 0} {
 		// S3 takes whole seconds. Rounding up could exceed a limit that equals the default retention.
 		until := want.Until.Add(ahead).Truncate(time.Second)
-		locked, err = m.retain(ctx, st, locker, 0, Retention{Mode: want.Mode, Until: until})
+		locked, err = m.retain(ctx, st, locker, Locked{}, Retention{Mode: want.Mode, Until: until}, stepFiles)
 		if !errors.Is(err, errRetentionDenied) {
 			break
 		}
@@ -91,14 +107,37 @@ func Lock(ctx context.Context, st Store, m *Manifest, was Locked) (Locked, error
 	return locked, err
 }
 
-// retain extends the retention of the backup's files from the one with the entry from on. That file is
-// included, because a new list may end with it.
-func (m *Manifest) retain(ctx context.Context, st Store, locker Locker, from synod.SeqNo, want Retention) (Locked, error) {
-	files, lists, err := m.contents(ctx, st, from)
+// unretained returns the files and lists that was does not cover. It stops at about stepFiles, and rest leads to the
+// others. The file with the last covered entry is included, because a new list may end with it.
+func (m *Manifest) unretained(ctx context.Context, st Store, was Locked, stepFiles int) (files []File, rest *Earlier, err error) {
+	files, rest = slices.Clone(m.Files), m.Earlier
+	if was.Last > 0 {
+		var lists []File
+		files, lists, err = m.contents(ctx, st, was.from(m))
+		if err != nil {
+			return nil, nil, err
+		}
+		files, rest = append(files, lists...), was.Rest
+	}
+	var shown listing
+	for rest != nil && len(files) < stepFiles {
+		l, size, err := m.readList(ctx, st, rest)
+		if err != nil {
+			return nil, nil, err
+		}
+		shown.add(ctx, len(l.Files), size)
+		files = append(append(files, l.Files...), File{Path: rest.path(), SizeBytes: size})
+		rest = l.Earlier
+	}
+	return files, rest, nil
+}
+
+// retain extends the retention of the files that was does not cover.
+func (m *Manifest) retain(ctx context.Context, st Store, locker Locker, was Locked, want Retention, stepFiles int) (Locked, error) {
+	files, rest, err := m.unretained(ctx, st, was, stepFiles)
 	if err != nil {
 		return Locked{}, err
 	}
-	files = slices.Concat(files, lists)
 	meter := progress.Begin(ctx, "extending the retention", sizeOf(nil, files))
 	for _, f := range files {
 		has, err := locker.Retention(ctx, m.key(f.Path))
@@ -110,7 +149,7 @@ func (m *Manifest) retain(ctx context.Context, st Store, locker Locker, from syn
 		}
 		meter.Add(f.SizeBytes)
 	}
-	return Locked{Until: want.Until, Last: m.Last, Open: m.Open}, nil
+	return Locked{Until: want.Until, Last: m.Last, Open: m.Open, Rest: rest}, nil
 }
 
 // stricter returns the mode for a file that has one. A store refuses to weaken it.

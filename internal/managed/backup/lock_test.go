@@ -1,6 +1,7 @@
 package backup
 
 import (
+	"context"
 	"encoding/xml"
 	"errors"
 	"net/http"
@@ -8,6 +9,8 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"synod/internal/lab/testkit"
 )
 
 // lockingBucket adds Object Lock with a default retention to a bucket.
@@ -139,4 +142,44 @@ func TestDeleteWaitsForTheRetentionOfSharedFiles(t *testing.T) {
 	intact(t, st, "one")
 	b.with(func() { b.until[file] = b.now })
 	mustDelete(t, st, "one")
+}
+
+// retaining is a store in memory that retains each manifest for a day.
+type retaining struct {
+	*memory
+	until    map[string]time.Time
+	requests int
+}
+
+func (s *retaining) Retention(_ context.Context, key string) (Retention, error) {
+	s.requests++
+	if strings.HasSuffix(key, manifestName) {
+		return Retention{Until: about.Now.Add(24 * time.Hour)}, nil
+	}
+	return Retention{Until: s.until[key]}, nil
+}
+
+func (s *retaining) Retain(_ context.Context, key string, r Retention) error {
+	s.until[key] = r.Until
+	return nil
+}
+
+func TestLocksOfALongBackupAreExtendedInSteps(t *testing.T) {
+	t.Parallel()
+	const files = 5 * listFilesMax
+	st := &retaining{memory: newMemory(), until: map[string]time.Time{}}
+	longBackup(t, st.memory, files)
+	m := testkit.Must(Read(t.Context(), st, "live"))
+	var locked Locked
+	for step := 0; step == 0 || locked.Rest != nil; step++ {
+		st.requests = 0
+		locked = testkit.Must(LockSome(t.Context(), st, m, locked))
+		if st.requests > lockStepFiles+listFilesMax || step > files {
+			t.Fatalf("step %d asks for %d files", step, st.requests)
+		}
+	}
+	all, lists, err := m.contents(t.Context(), st, 1)
+	if err != nil || len(all) < files || len(st.until) != len(all)+len(lists) {
+		t.Errorf("got %d retained objects, %v, want %d files and %d lists", len(st.until), err, len(all), len(lists))
+	}
 }

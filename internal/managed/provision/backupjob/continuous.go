@@ -223,10 +223,13 @@ func (r *Runner) pruneAndLock(ctx context.Context, id model.NetworkID, st backup
 	if was.store != st.String() || was.name != m.Name || !was.created.Equal(m.CreatedAt) {
 		was = retained{store: st.String(), name: m.Name, created: m.CreatedAt, aging: m}
 	}
-	if was.updated.Equal(m.UpdatedAt) {
+	changed := !was.updated.Equal(m.UpdatedAt)
+	if !changed && was.locked.Rest == nil {
 		return nil
 	}
-	err = backup.DropPieces(ctx, st, m)
+	if changed {
+		err = backup.DropPieces(ctx, st, m)
+	}
 	if err != nil {
 		r.o.Log.WarnContext(ctx, "failed to delete replaced pieces of a ledger file", "network", id.Name, "err", err.Error())
 	}
@@ -240,7 +243,7 @@ func (r *Runner) pruneAndLock(ctx context.Context, id model.NetworkID, st backup
 		was.aging = m
 	}
 	r.changeState(id, func(s *backupState) { s.continuous.retained = was }) // also if Lock fails
-	if was.locked, err = backup.Lock(ctx, st, m, was.locked); err != nil {
+	if was.locked, err = backup.LockSome(ctx, st, m, was.locked); err != nil {
 		return err
 	}
 	was.updated = m.UpdatedAt
