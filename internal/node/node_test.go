@@ -46,6 +46,7 @@ type service struct {
 	onLog      func(line string)         // gets their log lines, while the goroutine that logs waits; may be nil
 	published  string                    // host of their published addresses; "" leaves them as configured
 	stateLimit int64                     // of nodes that start now, in bytes; 0 leaves it to their machine
+	defaults   []config.Defaults         // of nodes that start now
 	members    []*identity.Participant
 	shares     []string // the members' private encryption keys
 	user       *identity.Participant
@@ -237,7 +238,7 @@ func (s *service) nodeOptions(a *app.App, dir string, configuration object, log 
 	if err := os.WriteFile(filepath.Join(dir, "node.json"), text, 0o600); err != nil {
 		s.t.Fatal(err)
 	}
-	cfg, err := config.Parse(text)
+	cfg, err := config.Parse(text, s.defaults...)
 	if err != nil {
 		s.t.Fatal(err)
 	}

@@ -201,3 +201,21 @@ func TestTakeOpensAgain(t *testing.T) {
 		t.Errorf("it writes %q; root %x, want %x", got, follower.Tree.Root(), leader.Tree.Root())
 	}
 }
+
+func TestNewPrimaryCountsTheBytesThatItHasReceived(t *testing.T) {
+	leader, follower := newFixture(), newFixture()
+	follower.SnapshotPerFile(500)
+	follower.chunks.threshold = 500
+	for range 5 {
+		rec, err := follower.Receive(leader.order(t, put("public:t", "k", "1")))
+		if err != nil {
+			t.Fatal(err)
+		}
+		follower.Install(rec.ID, rec.WriteSet)
+	}
+	ws := &kv.WriteSet{Maps: []kv.MapWrites{{Name: "public:ccf.internal.signatures", Writes: []kv.Write{{Key: make([]byte, 8), Value: []byte("{}")}}}}}
+	_, err := follower.OrderSignature(ws, synod.TxID{View: 3, SeqNo: 6})
+	if err != nil || len(follower.SnapshotsDue(6)) != 1 {
+		t.Errorf("got the snapshots %v, %v, want one at the end of the file", follower.SnapshotsDue(6), err)
+	}
+}
