@@ -44,7 +44,7 @@ func (d *reader) saveProgress() error {
 	from := d.options.From
 	isNewer := d.next != nil && (from == nil || d.next.Through.SeqNo > from.Through.SeqNo)
 	if !isNewer || d.signatures.first != nil || d.lacks != nil {
-		return nil
+		return nil //nolint:nilerr // read reports the failed signature
 	}
 	next, err := d.withVisit()
 	if err != nil {
