@@ -17,7 +17,7 @@ type App struct {
 	common    []string // common endpoints to keep; nil for all
 	genesis   func(Tx) ([32]byte, error)
 	onStart   []func(*slog.Logger)
-	indexes   []Index
+	indexes   []*KeyIndex
 	origins   []string
 
 	interceptor  Interceptor

@@ -100,7 +100,7 @@ type History interface {
 	// Changes calls tell for each committed transaction that wrote or deleted in one of the
 	// query's maps. It begins with the transactions that are committed already, and then
 	// waits for new ones. It calls tell in order, once for each transaction. It calls alive
-	// every ten seconds, with the last transaction that it has checked. It returns
+	// at least every ten seconds, with the last transaction that it has checked. It returns
 	// the first error of tell or alive, the error of ctx,
 	// ErrTooManyFeeds, or a fault of the ledger.
 	Changes(ctx context.Context, q FeedQuery, tell func(*State) error, alive func(upTo synod.TxID) error) error

@@ -93,12 +93,12 @@ func (s *Service) start(a *app.App, o *setup) error {
 	past := historical.New(historical.Config{
 		Entries: s.replica.Entries, SignatureAfter: s.replica.SignatureAfter, ViewOf: s.replica.ViewOf,
 		Status: s.replica.Status, Committed: s.replica.Committed, Moved: s.replica.CommitMoved, Store: s.store, Secrets: chain,
-		Service: func() *x509.Certificate { return s.service }, Now: s.Now,
+		Files: disk, Service: func() *x509.Certificate { return s.service }, Now: s.Now,
 		SoftLimit: sizes.Historical, SignatureBytes: sizes.Signatures,
 	})
 	s.host = &host.Host{
 		Replica: s.replica, Store: s.store, Secrets: chain, Past: past,
-		Issuer: o.issuer, Subject: o.subject, NodeID: signer.NodeID, IndexDir: s.t.TempDir(), Logger: log,
+		Issuer: o.issuer, Subject: o.subject, NodeID: signer.NodeID, IndexDir: s.t.TempDir(), IndexMemory: sizes.Signatures, Logger: log,
 	}
 	s.t.Cleanup(s.host.Close)
 	s.front, err = frontend.New(frontend.Config{

@@ -1,10 +1,12 @@
 package node
 
 import (
+	"cmp"
 	"crypto/ecdsa"
 	"crypto/rsa"
 	"crypto/tls"
 	"fmt"
+	"maps"
 	"reflect"
 	"slices"
 	"unsafe"
@@ -18,6 +20,7 @@ import (
 	"synod/internal/node/nodeapi"
 	"synod/internal/store/kv"
 	"synod/internal/store/ledger"
+	"synod/internal/store/segment"
 	"synod/internal/store/tables"
 )
 
@@ -91,4 +94,20 @@ func (n *Node) NilFields() []string {
 	}
 	slices.Sort(names)
 	return names
+}
+
+// Unrecorded returns for each index with segments the number of transactions that none of them has.
+func (n *Node) Unrecorded() []synod.SeqNo {
+	tx := n.store.Begin()
+	defer tx.Release()
+	left := map[string]synod.SeqNo{}
+	tx.ForEach(tables.IndexSegments, func(key, value []byte) bool {
+		ref, err := segment.DecodeRef(value)
+		if err == nil {
+			index := string(key[:len(key)-8])
+			left[index] = cmp.Or(left[index], tx.ReadVersion().SeqNo) - ref.Len()
+		}
+		return true
+	})
+	return slices.Collect(maps.Values(left))
 }

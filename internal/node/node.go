@@ -42,6 +42,8 @@ type Options struct {
 	Memory memory.Budget
 	// KeysOfTest is only for tests. Without it, the node makes its own encryption key.
 	KeysOfTest custody.KeysOfTest
+	// LeafLength is only for tests. See indexing.Config.
+	LeafLength synod.SeqNo
 }
 
 // Node is one node of a service. It makes the parts and starts their goroutines; each part
@@ -212,6 +214,8 @@ func (n *Node) runReplica(ctx, replicaCtx context.Context, done chan<- error) er
 	}
 	// What a snapshot brought is there by now, and no transaction of this node's
 	// log yet: an index misses nothing.
+	n.host.MayRecord = func() bool { return ctx.Err() == nil && n.life.Established() }
+	n.host.ListGovernance()
 	if n.opts.App != nil {
 		if err := n.host.InstallIndexes(n.opts.App); err != nil {
 			done <- nil

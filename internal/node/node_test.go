@@ -47,6 +47,7 @@ type service struct {
 	published  string                    // host of their published addresses; "" leaves them as configured
 	stateLimit int64                     // of nodes that start now, in bytes; 0 leaves it to their machine
 	defaults   []config.Defaults         // of nodes that start now
+	leafLength synod.SeqNo               // of the indexes of nodes that start now; 0 is the product's
 	members    []*identity.Participant
 	shares     []string // the members' private encryption keys
 	user       *identity.Participant
@@ -267,7 +268,7 @@ func (s *service) nodeOptions(a *app.App, dir string, configuration object, log 
 		budget = memory.Divide(1<<30, "the test")
 		budget.State = s.stateLimit
 	}
-	options := node.Options{Config: cfg, App: a, Logger: log, Version: "test", Machine: machine, Memory: budget}
+	options := node.Options{Config: cfg, App: a, Logger: log, Version: "test", Machine: machine, Memory: budget, LeafLength: s.leafLength}
 	if s.hasCheapKeys() {
 		options.KeysOfTest = preparedkeys.Of(s.t).Next
 		if !strings.Contains(string(text), `"curve_id"`) {

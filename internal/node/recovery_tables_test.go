@@ -103,6 +103,8 @@ var afterRecovery = map[string]string{
 	tables.RekeyDue:                 "a row only causes a rekey",
 	tables.Foundings:                "the recovery writes the only row that can name the new key",
 	tables.Idempotency:              "it is private, and a row only replays a response to its own caller",
+	tables.IndexSegments:            "it is private, and decides only what searches and feeds find; the threat model names the limit",
+	tables.IndexBlocks:              "nodes read its blocks only from the ledger, by their digests",
 	tables.Notes:                    "no node acts on it, and readers check members' signatures",
 	tables.CIKeys:                   "such a key signs only notes, and the member's signature is checked at each use",
 	tables.CCFSnapshotStatus:        "only CCF's nodes use it",

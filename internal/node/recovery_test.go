@@ -31,7 +31,7 @@ func (s *service) recover(with bool) *service {
 		s.t.Fatal(err)
 	}
 	previous := s.ServiceCertificate()
-	next := &service{t: s.t, app: s.app, dir: s.t.TempDir(), members: s.members, shares: s.shares, user: s.user, machine: s.machine, configure: s.configure, stateLimit: s.stateLimit}
+	next := &service{t: s.t, app: s.app, dir: s.t.TempDir(), members: s.members, shares: s.shares, user: s.user, machine: s.machine, configure: s.configure, stateLimit: s.stateLimit, leafLength: s.leafLength}
 	copies := []string{"ledger"}
 	if with {
 		copies = append(copies, "snapshots")

@@ -6,7 +6,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"synod"
 	"synod/client"
@@ -93,7 +92,7 @@ func claimedReach(a *readers.Answer, keys []shareKey) (reach synod.SeqNo) {
 // wantReadersText asks the node who can read, and requires some sentences.
 func (s *service) wantReadersText(texts ...string) *readers.Answer {
 	s.t.Helper()
-	a := testkit.Must(ask.Record(s.t.Context(), s.dial(s.user), ask.Limits{Time: time.Minute})).Answer(readers.FromNode)
+	a := testkit.Must(ask.Record(s.t.Context(), s.dial(s.user))).Answer(readers.FromNode)
 	for _, text := range texts {
 		if !a.Complete || !strings.Contains(a.Text(), text) {
 			s.t.Errorf("got\n%swant a complete answer with %q", a.Text(), text)
@@ -166,7 +165,10 @@ func TestWhoCanReadFollowsTheSharesOnHardware(t *testing.T) {
 	s.allowSealing(true)
 	s.wantReadersText("It is unknown whether it can read later data", "resume an earlier state")
 
-	limited := testkit.Must(ask.Record(t.Context(), s.dial(s.user), ask.Limits{Time: time.Minute, Length: 5})).Answer(readers.FromNode)
+	limited := testkit.Must(readers.ReadState(func(path string, out any) error {
+		_, err := s.reuse(s.Node, s.user).Get(t.Context(), path, out)
+		return err
+	})).Record("the history is not read").Answer(readers.FromNode)
 	if limited.Complete || limited.Operator.Ever != readers.Unknown || limited.OneParty != readers.Unknown || len(limited.Keys) != 2 {
 		t.Errorf("without the history, got\n%swant two keys, and an unknown past", limited.Text())
 	}

@@ -10,7 +10,7 @@ import (
 
 // declarePast declares the endpoints for past transfers and the feed of new ones.
 func declarePast(a *app.App) {
-	p := &payments{a.IndexBy("accounts by transfer", settled.Name(), accountsOf)}
+	p := &payments{a.IndexBy("accounts by transfer", settled.Name(), accountsOf).Version("1")}
 	a.Get("/transfers/receipt", app.HistoricalQuery(proven)).Historical()
 	app.Typed(a, "GET", "/accounts/{account}/before", before, app.UserCert).Historical()
 	app.Typed(a, "GET", "/accounts/{account}/transfers", p.list, app.UserCert).Historical()

@@ -18,10 +18,8 @@ import (
 )
 
 // recentPatience is how long a node may search its ledger if the files already end with the current application.
-const recentPatience = 5 * time.Second
-
-// recentMaps include the signatures, because a commit is one: its event shows that no deployment is missing.
-var recentMaps = []string{tables.Endpoints, tables.Modules, tables.Signatures, tables.COSESignatures}
+// A node of release 0.5.0 sends its position only after ten seconds.
+const recentPatience = 15 * time.Second
 
 var errCaughtUp = errors.New("the feed has reached the commit")
 
@@ -41,7 +39,12 @@ func (h *history) addRecent(ctx context.Context, cl *client.Client, after synod.
 		ctx, cancel = context.WithTimeout(ctx, recentPatience)
 		defer cancel()
 	}
-	feed := client.Feed{Path: "/node/changes?maps=" + url.QueryEscape(strings.Join(recentMaps, ",")), Since: after, Strict: true}
+	// A signature or a position shows that no deployment is missing.
+	maps := []string{tables.Endpoints, tables.Modules}
+	if commit.SeqNo <= after.SeqNo+tables.ShortHistory {
+		maps = append(maps, tables.Signatures, tables.COSESignatures)
+	}
+	feed := client.Feed{Path: "/node/changes?maps=" + url.QueryEscape(strings.Join(maps, ",")), Since: after, Strict: true, Positions: true}
 	err = cl.Follow(ctx, feed, func(e client.Event) error {
 		known := len(h.past)
 		err := h.addEvent(e)
@@ -61,6 +64,9 @@ func (h *history) addRecent(ctx context.Context, cl *client.Client, after synod.
 }
 
 func (h *history) addEvent(e client.Event) error {
+	if e.Data == nil {
+		return nil
+	}
 	var change client.Change
 	err := json.Unmarshal(e.Data, &change)
 	if err != nil {

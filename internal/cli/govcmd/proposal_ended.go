@@ -4,9 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 
@@ -19,17 +17,6 @@ import (
 	"synod/internal/crypto/note"
 	"synod/internal/member/ask"
 )
-
-// searchTime bounds the search for a proposal that the service has removed, unless --timeout does.
-const searchTime = time.Minute
-
-func searchLimits(ctx context.Context) ask.Limits {
-	deadline, hasDeadline := ctx.Deadline()
-	if !hasDeadline {
-		return ask.Limits{Time: searchTime}
-	}
-	return ask.Limits{Time: time.Until(deadline)}
-}
 
 // inTheLedger says where to look if a node does not tell its history.
 const inTheLedger = "a managed network's portal lists all proposals, and so does synod ledger verify --governance with a backup or a copy of the ledger"
@@ -50,7 +37,7 @@ func findReview(ctx context.Context, env *command.Env, c *cobra.Command, cl *cli
 		return r, err
 	}
 	// The members may have changed since.
-	ended, err := endedProposal(ctx, cl, ask.QuickLimits, id)
+	ended, err := endedProposal(ctx, cl, id)
 	if ended != nil && !ended.Outdated {
 		r.takeVotes(ended)
 	} else if err != nil {
@@ -60,23 +47,18 @@ func findReview(ctx context.Context, env *command.Env, c *cobra.Command, cl *cli
 }
 
 // endedProposal returns the proposal with this ID from the service's history, or nil.
-func endedProposal(ctx context.Context, cl *client.Client, limits ask.Limits, id string) (*ask.Ended, error) {
-	found, err := searchEnded(ctx, cl, limits, func(e *ask.Ended) bool { return e.ID == id })
+func endedProposal(ctx context.Context, cl *client.Client, id string) (*ask.Ended, error) {
+	found, err := ask.EndedProposals(ctx, cl, func(e *ask.Ended) bool { return e.ID == id })
 	if len(found) == 0 {
 		return nil, err
 	}
 	return found[0], err
 }
 
-func searchEnded(ctx context.Context, cl *client.Client, limits ask.Limits, wanted func(*ask.Ended) bool) ([]*ask.Ended, error) {
-	found, err := ask.EndedProposals(ctx, cl, limits, wanted)
-	return slices.DeleteFunc(found, func(e *ask.Ended) bool { return !wanted(e) }), err
-}
-
 // removedReview searches the service's history. If the proposal is not there either, it returns absent.
 func removedReview(ctx context.Context, env *command.Env, c *cobra.Command, cl *client.Client, text string, absent error) (*review, error) {
 	start, _ := command.FullID(text)
-	found, err := searchEnded(ctx, cl, searchLimits(ctx), func(e *ask.Ended) bool {
+	found, err := ask.EndedProposals(ctx, cl, func(e *ask.Ended) bool {
 		return e.ID == start || (errors.Is(absent, command.ErrNoProposal) && strings.HasPrefix(e.ID, strings.ToLower(start)))
 	})
 	if err != nil && len(found) == 0 {
@@ -112,10 +94,13 @@ func addEnded(ctx context.Context, cl *client.Client, list []listedProposal, sta
 	for i, p := range list {
 		places[p.ID] = i
 	}
-	ended, err := ask.EndedProposals(ctx, cl, ask.QuickLimits, nil)
+	ended, err := ask.EndedProposals(ctx, cl, func(e *ask.Ended) bool {
+		_, isListed := places[e.ID]
+		isRoutine := e.State == client.ProposalAccepted && e.BallotCount == 0
+		return inState(e.Proposal, state) && (isListed || !isRoutine)
+	})
 	for _, e := range ended {
 		i, isListed := places[e.ID]
-		isRoutine := e.State == client.ProposalAccepted && e.BallotCount == 0
 		p := listedProposal{
 			Proposal: e.Proposal, Title: e.Title, Reason: reason.Of(e.Body), ProposerName: e.ProposerName,
 			CreatedAt: e.CreatedAt, Tally: e.Tally, Removed: !isListed,
@@ -124,11 +109,10 @@ func addEnded(ctx context.Context, cl *client.Client, list []listedProposal, sta
 			p.Tally = nil
 		}
 		switch {
-		case !inState(e.Proposal, state), isListed && e.Outdated:
-		case isListed:
-			list[i] = p
-		case !isRoutine:
+		case !isListed:
 			list = append(list, p)
+		case !e.Outdated:
+			list[i] = p
 		}
 	}
 	return list, err

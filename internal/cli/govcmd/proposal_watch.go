@@ -17,7 +17,6 @@ import (
 	"synod/internal/base/reason"
 	"synod/internal/cli/command"
 	"synod/internal/consortium/tally"
-	"synod/internal/member/ask"
 	"synod/internal/store/tables"
 )
 
@@ -150,7 +149,7 @@ func (w *proposalWatch) poll(ctx context.Context) error {
 
 // noteRemoved prints how a proposal has ended that the service no longer lists.
 func (w *proposalWatch) noteRemoved(ctx context.Context, e *proposalEvent) error {
-	ended, _ := endedProposal(ctx, w.client, ask.Limits{Time: searchTime}, e.ID) // the line says that it is not known
+	ended, _ := endedProposal(ctx, w.client, e.ID) // the line says that it is not known
 	if ended == nil {
 		e.Gone = true
 		return w.print(e, fmt.Sprintf("proposal %s was decided, but the node does not tell how: %s", e.ID, inTheLedger))
@@ -188,7 +187,7 @@ func (w *proposalWatch) proposals(ctx context.Context) ([]client.Proposal, error
 
 // recall treats a proposal that was removed before the watch began as one that was seen open, if the service has had it.
 func (w *proposalWatch) recall(ctx context.Context, id string) {
-	ended, _ := endedProposal(ctx, w.client, ask.Limits{Time: searchTime}, id) // the caller reports it as not found
+	ended, _ := endedProposal(ctx, w.client, id) // the caller reports it as not found
 	if ended != nil {
 		open := &client.Proposal{ID: id, State: client.ProposalOpen}
 		w.seen[id] = &proposalEvent{Proposal: open, Actions: actionNames(ended.Body), Reason: reason.Of(ended.Body)}

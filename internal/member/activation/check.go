@@ -53,7 +53,9 @@ func ClaimsHardware(ctx context.Context, c *client.Client) bool {
 
 // Readers asks a node who can open the data, and who ever could.
 func Readers(ctx context.Context, c *client.Client) *readers.Answer {
-	record, err := ask.Record(ctx, c, ask.Limits{Time: historyLimit(ctx)})
+	ctx, cancel := context.WithTimeout(ctx, historyLimit(ctx))
+	defer cancel()
+	record, err := ask.Record(ctx, c)
 	if err != nil {
 		return readers.Unread(readers.FromNode, "the node does not show who can open the data: "+err.Error())
 	}

@@ -2,37 +2,17 @@ package ask
 
 import (
 	"context"
-	"encoding/json"
-	"errors"
 	"fmt"
-	"strings"
-	"time"
 
 	"synod"
 	"synod/client"
 	"synod/internal/consortium/readers"
-	"synod/internal/store/tables"
 )
 
-const (
-	// quickTime and quickLength bound the work of Quick: a node reads each transaction for the history.
-	quickTime   = 3 * time.Second
-	quickLength = 100_000
-
-	advice = "synod identity audit reads all of it"
-)
-
-// Limits bound the reading of the history. Beyond them, the record has only the present state.
-type Limits struct {
-	Time   time.Duration // required
-	Length synod.SeqNo   // of the ledger; 0 for any
-}
-
-// QuickLimits are for a part of a result, for which nobody wants to wait.
-var QuickLimits = Limits{Time: quickTime, Length: quickLength}
+const advice = "synod identity audit reads all of it, also from ledger files"
 
 // Quick returns the answer for an overview of a managed network, whose server has named the address
-// and the certificate. It takes a few seconds at most. If the network is down, the answer says so.
+// and the certificate. If the network is down, the answer says so after a few seconds.
 func Quick(ctx context.Context, address, certificate string) *readers.Answer {
 	if address == "" || certificate == "" {
 		return readers.Unread(readers.FromServer, "the network has no address or no certificate yet")
@@ -47,9 +27,9 @@ func Quick(ctx context.Context, address, certificate string) *readers.Answer {
 
 // QuickWith is Quick for a caller that has a client.
 func QuickWith(ctx context.Context, c *client.Client) *readers.Answer {
-	ctx, cancel := context.WithTimeout(ctx, quickTime)
+	ctx, cancel := context.WithTimeout(ctx, min(timeLeft(ctx)/2, historyTime)) // the answer is only a part of a result
 	defer cancel()
-	record, err := Record(ctx, c, QuickLimits)
+	record, err := Record(ctx, c)
 	if err != nil {
 		return readers.Unread(readers.FromServer, "the network did not respond: "+err.Error())
 	}
@@ -58,11 +38,13 @@ func QuickWith(ctx context.Context, c *client.Client) *readers.Answer {
 
 // Record reads a service's history from a node. If that fails, the record has the present state, and
 // says why. The error is for a node that does not even show that.
-func Record(ctx context.Context, c *client.Client, limits Limits) (*readers.Record, error) {
+func Record(ctx context.Context, c *client.Client) (*readers.Record, error) {
 	// The history must reach the state that the node shows, or it would miss a change that is not yet committed.
 	var newest synod.SeqNo
 	state, err := readers.ReadState(func(path string, out any) error {
-		resp, err := c.Get(ctx, path, out)
+		limited, cancel := context.WithTimeout(ctx, respondTime)
+		defer cancel()
+		resp, err := c.Get(limited, path, out)
 		if err != nil {
 			return err
 		}
@@ -72,80 +54,22 @@ func Record(ctx context.Context, c *client.Client, limits Limits) (*readers.Reco
 	if err != nil {
 		return nil, err
 	}
-	record, err := history(ctx, c, newest, limits)
+	record, err := history(ctx, c, newest)
 	if err != nil {
 		record = state.Record(err.Error())
 	}
 	return record, nil
 }
 
-// ServesHistory returns an error for a service that is being recovered. A reader of its feed would wait in vain.
-func ServesHistory(ctx context.Context, c *client.Client) error {
-	network, err := c.Network(ctx)
-	if err != nil {
-		return nil //nolint:nilerr // the request for the feed reports it
-	}
-	status := tables.ServiceStatus(network.ServiceStatus)
-	if status == tables.ServiceRecovering || status == tables.ServiceWaitingForRecoveryShares {
-		return errors.New("the service is being recovered, and serves no history until it is open")
-	}
-	return nil
-}
-
 // history reads the change feed from the first transaction to at least upTo.
-func history(ctx context.Context, c *client.Client, upTo synod.SeqNo, limits Limits) (*readers.Record, error) {
+func history(ctx context.Context, c *client.Client, upTo synod.SeqNo) (*readers.Record, error) {
 	record := &readers.Record{}
-	err := follow(ctx, c, synod.TxID{}, upTo, limits, readers.Tables(), func(id synod.TxID, writes []readers.Write) bool {
+	err := part{upTo: upTo, maps: readers.Tables()}.follow(ctx, c, func(id synod.TxID, writes []readers.Write) bool {
 		record.Apply(id, writes)
 		return true
 	})
-	if errors.As(err, new(beyondLimits)) {
-		err = fmt.Errorf("%w; %s", err, advice)
-	}
-	return record, err
-}
-
-// beyondLimits is the error for a history that is too long for the Limits.
-type beyondLimits struct{ error }
-
-// follow calls apply with the writes to some maps, from behind since to at least upTo, until it returns false.
-func follow(ctx context.Context, c *client.Client, since synod.TxID, upTo synod.SeqNo, limits Limits, maps []string, apply func(synod.TxID, []readers.Write) bool) error {
-	if upTo == 0 {
-		return errors.New("the node does not name its last transaction")
-	}
-	if limits.Length > 0 && upTo > limits.Length {
-		return beyondLimits{fmt.Errorf("the history has %d transactions", upTo)}
-	}
-	allowed := limits.Time
-	deadline, hasDeadline := ctx.Deadline()
-	if hasDeadline {
-		allowed = min(allowed, time.Until(deadline))
-	}
-	ctx, cancel := context.WithTimeout(ctx, allowed)
-	defer cancel()
-	err := ServesHistory(ctx, c)
 	if err != nil {
-		return err
+		return nil, fmt.Errorf("%w; %s", err, advice)
 	}
-	// A signature follows each transaction, and shows that the feed has passed it.
-	path := "/node/changes?maps=" + strings.Join(maps, ",") + "," + tables.COSESignatures
-	reached := errors.New("the history is complete")
-	err = c.Follow(ctx, client.Feed{Path: path, Since: since, FromStart: true}, func(e client.Event) error {
-		var change struct{ Writes []readers.Write }
-		if err := json.Unmarshal(e.Data, &change); err != nil {
-			return fmt.Errorf("transaction %s: %w", e.ID, err)
-		}
-		wantsMore := apply(e.ID, change.Writes)
-		if !wantsMore || e.ID.SeqNo >= upTo {
-			return reached
-		}
-		return nil
-	})
-	switch {
-	case errors.Is(err, reached):
-		return nil
-	case ctx.Err() != nil:
-		return beyondLimits{fmt.Errorf("the node did not send its history within %s", max(allowed, 0).Round(time.Second))}
-	}
-	return fmt.Errorf("the node does not serve its history: %w", err)
+	return record, nil
 }

@@ -3,6 +3,7 @@ package ask
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"net/http"
 	"net/http/httptest"
@@ -54,8 +55,30 @@ func TestErrorDoesNotNameALimitThatWasNotReached(t *testing.T) {
 	t.Parallel()
 	ctx, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
 	defer cancel()
-	_, err := history(ctx, dialHistory(t, 1), 9, Limits{Time: time.Minute})
+	_, err := history(ctx, dialHistory(t, 1), 9)
 	if err == nil || !strings.Contains(err.Error(), "did not send its history") || strings.Contains(err.Error(), "1m0s") {
 		t.Errorf("got %v, want a timeout that is not the minute", err)
+	}
+}
+
+// A node of release 0.5.0 reads its whole ledger, and sends a position now and then.
+func TestReaderGivesUpOnANodeThatWouldNeedHours(t *testing.T) {
+	t.Parallel()
+	node := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.URL.Path != "/node/changes" {
+			_, _ = fmt.Fprint(w, "{}")
+			return
+		}
+		w.Header().Set("content-type", "text/event-stream")
+		_, _ = fmt.Fprint(w, "id: 2.1\n\n")
+		_ = http.NewResponseController(w).Flush()
+		<-r.Context().Done()
+	}))
+	t.Cleanup(node.Close)
+	c := testkit.Must(client.Dial(node.URL, client.WithServiceCertificate([]byte(identity.CertPEM(node.Certificate().Raw)))))
+	t.Cleanup(func() { c.Close() })
+	_, err := history(t.Context(), c, 1<<40)
+	if !errors.Is(err, errTooSlow) {
+		t.Errorf("got %v, want %v", err, errTooSlow)
 	}
 }

@@ -13,7 +13,7 @@ import (
 // FirstConstitution returns the constitution in the ledger's first transaction, which outlasts upgrades and recoveries.
 // It returns "" if the node does not serve that within a few seconds, as one without the first ledger file.
 func FirstConstitution(ctx context.Context, c *client.Client) (text string) {
-	_ = follow(ctx, c, synod.TxID{}, 1, QuickLimits, []string{tables.Constitution}, func(id synod.TxID, writes []readers.Write) bool {
+	_ = part{upTo: 1, maps: []string{tables.Constitution}}.follow(ctx, c, func(id synod.TxID, writes []readers.Write) bool {
 		for _, w := range writes {
 			if id.SeqNo == 1 && w.Map == tables.Constitution {
 				_ = json.Unmarshal(w.Value, &text) // it stays empty

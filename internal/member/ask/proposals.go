@@ -40,24 +40,6 @@ var (
 	stateTables  = append([]string{tables.Users, tables.UserCerts}, votingTables...)
 )
 
-// replayed returns the proposals that are made and ended in some transactions, in the order of their ends. present is
-// nil if these begin with the service's first transaction. Otherwise it stands in for the members and rules of that time.
-func replayed(history []transaction, present *tally.Electorate) (all []*Ended) {
-	r := &replay{rows: map[string]map[string][]byte{}, names: map[string]string{}, open: map[string]*Ended{}, present: present}
-	var changed synod.SeqNo
-	for _, tx := range history {
-		all = append(all, r.decide(tx.id, tx.writes)...)
-		r.store(tx.writes)
-		if slices.ContainsFunc(tx.writes, func(w readers.Write) bool { return slices.Contains(votingTables, w.Map) }) {
-			changed = tx.id.SeqNo
-		}
-	}
-	for _, p := range all {
-		p.Outdated = present != nil && p.TxID.SeqNo <= changed
-	}
-	return all
-}
-
 // replay is the state of governance before a transaction.
 type replay struct {
 	rows  map[string]map[string][]byte // of stateTables
@@ -65,6 +47,23 @@ type replay struct {
 	open  map[string]*Ended
 
 	present *tally.Electorate // replaces rows, unless it is nil
+	changed synod.SeqNo       // the last write to votingTables
+}
+
+// newReplay takes nil if the replay begins with the service's first transaction. Otherwise present stands in for the
+// members and rules of that time.
+func newReplay(present *tally.Electorate) *replay {
+	return &replay{rows: map[string]map[string][]byte{}, names: map[string]string{}, open: map[string]*Ended{}, present: present}
+}
+
+// add applies the next transaction, and returns the proposals that it ends.
+func (r *replay) add(id synod.TxID, writes []readers.Write) []*Ended {
+	ended := r.decide(id, writes)
+	r.store(writes)
+	if slices.ContainsFunc(writes, func(w readers.Write) bool { return slices.Contains(votingTables, w.Map) }) {
+		r.changed = id.SeqNo
+	}
+	return ended
 }
 
 // decide returns the proposals that a transaction ends. It comes before store, because the same transaction can

@@ -34,15 +34,17 @@ import (
 // and signatures, and the ledger directory never has a gap.
 type Backfill struct {
 	BackfillDeps
-	nodes   func() []peerAddress // where to ask, in this order
-	web     chunkClient
-	space   func(dir string) (free, size int64, ok bool)
-	begun   chan provenRoot // buffer of one: where the missing entries end; replaced by newer ones
-	pacer   pacer           // belongs to run
-	last    string          // address of the node that provided the last file; belongs to run
-	said    map[string]string
-	stuck   atomic.Pointer[stuck] // nil while it makes progress
-	Fetched struct{ Files, Bytes atomic.Int64 }
+	nodes func() []peerAddress // where to ask, in this order
+	web   chunkClient
+	space func(dir string) (free, size int64, ok bool)
+	begun chan provenRoot // buffer of one: where the missing entries end; replaced by newer ones
+	pacer pacer           // belongs to run
+	last  string          // address of the node that provided the last file; belongs to run
+	said  map[string]string
+	stuck atomic.Pointer[stuck] // nil while it makes progress
+	// hasBegun is false unless this node has joined from a snapshot, or caught up from one.
+	hasBegun atomic.Bool
+	Fetched  struct{ Files, Bytes atomic.Int64 }
 }
 
 // BackfillDeps has what the Backfill uses of its node. All fields are required.
@@ -73,6 +75,9 @@ type stuck struct {
 // Stuck returns why several attempts in a row have fetched nothing, or "". Clients may see the text. lost
 // means that all other nodes have responded, and none has the file.
 func (b *Backfill) Stuck() (why string, lost bool) {
+	if !b.hasBegun.Load() {
+		return "it has recovered the service without that file", true
+	}
 	if s := b.stuck.Load(); s != nil {
 		return s.why, s.lost
 	}
@@ -134,6 +139,7 @@ func (b *Backfill) after(seqno synod.SeqNo, root [32]byte) {
 	case <-b.begun:
 	default:
 	}
+	b.hasBegun.Store(true)
 	b.begun <- provenRoot{seqno, root}
 }
 

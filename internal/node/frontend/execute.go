@@ -196,7 +196,7 @@ func (x *execution) handle(ctx context.Context, match *app.Match, tx *kv.Tx) (*a
 // newContext returns the context for policies and a handler. tx may be nil.
 func (x *execution) newContext(ctx context.Context, match *app.Match, tx *kv.Tx) *app.Context {
 	if tx != nil {
-		tx.Hide(tables.Idempotency) // a native application may let a user name the map to read
+		tx.Hide(tables.IsOnlyForNodes) // a native application may let a user name the map to read
 	}
 	c := app.NewContext(ctx, x.req, x.mount.view(tx), match.Endpoint, match.Params)
 	c.Prefix = x.mount.Prefix

@@ -73,6 +73,11 @@ func (x *execution) guardFeed(c *app.Context, tx *kv.Tx) {
 			}
 			return send(b)
 		})
+		// If a ledger file is missing or damaged, the client must not reconnect for ever.
+		lasting, isShown := errors.AsType[*synod.Error](err)
+		if g.ended == nil && isShown && lasting.Code != synod.CodeHistoryNotReady {
+			g.ended, g.failed = lasting, err
+		}
 		if g.ended == nil || c.FeedMaps() == nil {
 			return err
 		}

@@ -139,6 +139,9 @@ func (h *History) Changes(ctx context.Context, q app.FeedQuery, tell func(*app.S
 			return nil
 		}
 	}
+	// A reader of the whole history of governance needs a position to know that it has all. It may also wait for a
+	// transaction that was not committed when it began. So such a feed reports each commit until its first tick.
+	eager := h.listFor(q.Maps) != nil && q.After < h.cfg.Committed().SeqNo
 	for {
 		moved := h.cfg.Moved() // read it first, so that no commit is missed
 		if last := h.cfg.Committed().SeqNo; f.next <= last {
@@ -151,12 +154,19 @@ func (h *History) Changes(ctx context.Context, q app.FeedQuery, tell func(*app.S
 				behind = false
 				h.feeds.caughtUp(q.Caller)
 			}
+			if eager && f.next > last {
+				err = alive(h.upTo(last))
+			}
+			if err != nil {
+				return err
+			}
 		}
 		select {
 		case <-ctx.Done():
 			return ctx.Err()
 		case <-moved:
 		case <-due.C: // also between reads: a client gives up on a long stretch without events, and would never pass it
+			eager = eager && behind
 			if err := alive(h.upTo(f.next - 1)); err != nil {
 				return err
 			}
@@ -189,17 +199,30 @@ type feed struct {
 	tell   func(*app.State) error
 	// private is false if the reader sees only public maps. Nothing is decrypted then.
 	private bool
+	// listed has the transactions that the list has named and the feed has not read. No other is missing up to listedTo.
+	listed   []synod.SeqNo
+	listedTo synod.SeqNo
 }
 
 // read reads some of the transactions up to last. It calls tell for those that wrote to the
 // maps. The channel is closed when the feed may read again.
 func (f *feed) read(ctx context.Context, last synod.SeqNo) (<-chan struct{}, error) {
-	states, wait, err := f.fetch(ctx, last)
-	if errors.Is(err, ledger.ErrNotFound) {
-		return nil, f.h.missing(f.next)
+	var states []*state
+	var wait <-chan struct{}
+	var err error
+	reads := true
+	list := f.h.listFor(f.maps)
+	if list != nil {
+		last, reads, err = f.skip(ctx, list, last)
 	}
-	if err != nil || wait != nil {
-		return wait, err
+	if reads {
+		states, wait, err = f.fetch(ctx, last)
+	}
+	if err != nil {
+		return nil, f.h.feedError(f.next, err)
+	}
+	if wait != nil {
+		return wait, nil
 	}
 	defer f.h.feedMemory.add(f.caller, -weightOf(states))
 	return atOnce, f.tellAll(ctx, states)
@@ -220,6 +243,22 @@ func (f *feed) tellAll(ctx context.Context, states []*state) error {
 	return nil
 }
 
+// feedError returns the error with which a feed ends before a transaction. Clients see only the text of a *synod.Error.
+func (h *History) feedError(next synod.SeqNo, err error) error {
+	fault, isOfFile := errors.AsType[*FileError](h.explain(err))
+	if isOfFile {
+		next = max(next, fault.file.Start)
+	}
+	switch {
+	case errors.Is(err, ledger.ErrNotFound):
+		return h.missing(next)
+	case isOfFile:
+		text := fmt.Sprintf("The feed cannot continue with transaction %d: %s.", next, fault)
+		return &synod.Error{Status: 500, Code: synod.CodeInternalError, Message: text, Cause: err}
+	}
+	return err
+}
+
 // missing returns the error for a transaction that the node's ledger does not have.
 func (h *History) missing(seqno synod.SeqNo) error {
 	lost, why := h.stillFetching(seqno)
@@ -230,8 +269,13 @@ func (h *History) missing(seqno synod.SeqNo) error {
 		return synod.Errorf(503, synod.CodeHistoryNotReady,
 			"The feed cannot continue with transaction %d yet: %s. Retry later, or use another node.", seqno, why)
 	}
+	chunk := "the chunk"
+	if h.cfg.Files != nil {
+		gap := h.cfg.Files.GapAround(seqno)
+		chunk = fmt.Sprintf("the files with the transactions %d to %d", gap.First, gap.Last)
+	}
 	return synod.Errorf(404, synod.CodeResourceNotFound,
-		"The feed cannot continue with transaction %s: this node's ledger does not have it. Use another node, or copy the chunk into one of the directories in ledger.read_only_directories.", h.upTo(seqno))
+		"The feed cannot continue with transaction %s: this node's ledger does not have it. Use another node, or copy %s into one of the directories in ledger.read_only_directories.", h.upTo(seqno), chunk)
 }
 
 // stillFetching returns how far the node is, if it has yet to fetch the file of a transaction. Otherwise it returns nil.

@@ -23,10 +23,10 @@
 // it exists, and requests share it.
 //
 // Goroutines: History.Run starts the workers that fetch and build states, and one that reads
-// the whole ledger for indexes. All other functions run on the caller's goroutine and are safe
+// the whole ledger for followers. All other functions run on the caller's goroutine and are safe
 // for concurrent use.
 //
 // Reading order: history.go, request.go, fetch.go, signature.go, signature_cache.go, confirm.go, proven.go, secret.go,
-// state.go, proof.go, later.go, service.go, root.go, ballots.go; scan.go, follow.go and prepare.go for indexes;
-// at.go, checkpoint.go, changes.go, feed_memory.go, cover.go; verify_file.go for the scrubber.
+// state.go, proof.go, later.go, service.go, root.go, ballots.go; file_error.go; for_indexes.go, scan.go, follow.go and prepare.go for indexes;
+// at.go, checkpoint.go, changes.go, listed.go, feed_memory.go, cover.go; verify_file.go for the scrubber.
 package historical

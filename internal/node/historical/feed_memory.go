@@ -2,6 +2,7 @@ package historical
 
 import (
 	"context"
+	"errors"
 	"runtime"
 	"sync"
 
@@ -72,6 +73,10 @@ func (f *feed) fetch(ctx context.Context, last synod.SeqNo) (states []*state, wa
 		return nil, wait, nil
 	}
 	states, err = f.h.fetchChanges(f.next, last, f.private)
+	fault, isOfFile := errors.AsType[*FileError](f.h.explain(err))
+	if isOfFile && fault.file.Start > f.next && fault.file.Start <= last { // the transactions before that file come first
+		states, err = f.h.fetchChanges(f.next, fault.file.Start-1, f.private)
+	}
 	if err != nil {
 		return nil, nil, err
 	}

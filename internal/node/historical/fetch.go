@@ -29,7 +29,7 @@ func (h *History) notBelieved(id synod.SeqNo, reason error) error {
 		return fmt.Errorf("entry %d: %w", id, reason)
 	}
 	h.Suspect(id)
-	return fmt.Errorf("%w (entry %d: %w)", ErrNotBelieved, id, reason)
+	return &entryError{id, fmt.Errorf("%w (entry %d: %w)", ErrNotBelieved, id, reason)}
 }
 
 // fetch reads the transactions with ascending numbers, verifies them, and passes each to
@@ -68,14 +68,15 @@ func (h *History) Read(ctx context.Context, seqnos []synod.SeqNo, maxBytes int) 
 		}
 		return nil
 	})
-	switch {
-	case errors.Is(err, ledger.ErrNotFound):
-		h.logMissing(ctx, seqnos[len(states)], err)
-		return nil, notHeld(err)
-	case err != nil && !errors.Is(err, errEnough):
-		return nil, err
+	if err == nil || errors.Is(err, errEnough) {
+		return states, nil
 	}
-	return states, nil
+	h.logMissing(ctx, seqnos[len(states)], err)
+	err = h.explain(err)
+	if errors.Is(err, ledger.ErrNotFound) && !errors.Is(err, app.ErrNotYet) {
+		err = notHeld(err)
+	}
+	return nil, err
 }
 
 // fetchRun reads at least one of the adjacent transactions from..to, and returns their
@@ -107,7 +108,7 @@ func (h *History) fetchRun(from, to synod.SeqNo, pass func(*state) error) (int, 
 func (h *History) entries(from, to synod.SeqNo) ([]*ledger.Entry, error) {
 	raw, err := h.cfg.Entries(from, to, runBytes)
 	if err != nil {
-		return nil, fmt.Errorf("read ledger entry %d: %w", from, err)
+		return nil, &entryError{from, fmt.Errorf("read ledger entry %d: %w", from, err)}
 	}
 	entries := make([]*ledger.Entry, len(raw))
 	for i, b := range raw {
@@ -157,10 +158,9 @@ func openWith(secret *secrets.Secret, e *ledger.Entry) (*state, error) {
 	return s, nil
 }
 
-// forApplications removes the map with the responses to all callers, which no query, feed or index
-// may show.
+// forApplications removes the maps that no query, feed or index may show.
 func forApplications(maps []kv.MapWrites) []kv.MapWrites {
-	return slices.DeleteFunc(maps, func(m kv.MapWrites) bool { return m.Name == tables.Idempotency })
+	return slices.DeleteFunc(maps, func(m kv.MapWrites) bool { return tables.IsOnlyForNodes(m.Name) })
 }
 
 // findSignatures finds the signature that covers each of the adjacent transactions, and

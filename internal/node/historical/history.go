@@ -105,6 +105,7 @@ type History struct {
 	feeds         feeds
 	feedMemory    *feedMemory
 	service       atomic.Pointer[serviceRow] // the last one that was decoded
+	list          atomic.Pointer[List]       // see UseList
 	skipped       atomic.Uint64              // seqno of the snapshot of the last catch-up
 
 	mu        sync.Mutex
@@ -115,6 +116,7 @@ type History struct {
 	counts    struct{ hits, misses uint64 } // guarded by mu
 	followers []*Follower                   // guarded by mu; followers for the next scan
 	all       []*Follower                   // guarded by mu; followers that have not ended
+	indexed   bool                          // guarded by mu; see NoteIndex
 	timelines map[string]*timeline          // guarded by mu; by the names of their maps
 	uses      int64                         // guarded by mu; number of uses of timelines
 	saidLacks time.Time                     // guarded by mu; see logMissing

@@ -6,6 +6,13 @@ import (
 	"synod"
 )
 
+// NoteIndex says that an application has a key index. See prepareSignatures.
+func (h *History) NoteIndex() {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	h.indexed = true
+}
+
 // prepareSignatures remembers the large signatures that were committed after a transaction, and returns where
 // the next call goes on. A scanner does the same for earlier ones.
 //
@@ -14,7 +21,7 @@ import (
 // signature is still confirmed whenever it is used.
 func (h *History) prepareSignatures(ctx context.Context, after synod.SeqNo) synod.SeqNo {
 	h.mu.Lock()
-	indexed := len(h.all) > 0
+	indexed := len(h.all) > 0 || h.indexed
 	h.mu.Unlock()
 	if !indexed {
 		return after

@@ -64,7 +64,7 @@ func (s *scanner) advance(ctx context.Context, want func(mapName string) bool, p
 				return false, err
 			}
 		}
-		maps, err := s.read(e, want)
+		maps, err := s.h.writes(e, want(""), want)
 		if err != nil {
 			return false, s.h.notBelieved(e.TxID.SeqNo, err)
 		}
@@ -113,15 +113,14 @@ func (s *scanner) checkSignature(e *ledger.Entry) error {
 	return nil
 }
 
-// read decodes the writes of an entry to the requested maps. It decrypts the entry only if
-// private maps are requested.
-func (s *scanner) read(e *ledger.Entry, want func(string) bool) ([]kv.MapWrites, error) {
+// writes decodes the writes of an entry to the wanted maps. It decrypts the entry only if decrypt is true.
+func (h *History) writes(e *ledger.Entry, decrypt bool, want func(string) bool) ([]kv.MapWrites, error) {
 	found, err := kv.DecodeDomain(e.PublicMaps, true)
 	if err != nil {
 		return nil, fmt.Errorf("public domain: %w", err)
 	}
-	if len(e.Cipher) > 0 && want("") {
-		private, err := s.private(e)
+	if len(e.Cipher) > 0 && decrypt {
+		private, err := h.private(e)
 		if err != nil {
 			return nil, err
 		}
@@ -136,8 +135,8 @@ func (s *scanner) read(e *ledger.Entry, want func(string) bool) ([]kv.MapWrites,
 	return kept, nil
 }
 
-func (s *scanner) private(e *ledger.Entry) ([]kv.MapWrites, error) {
-	secret, err := s.h.secretAt(e.TxID.SeqNo)
+func (h *History) private(e *ledger.Entry) ([]kv.MapWrites, error) {
+	secret, err := h.secretAt(e.TxID.SeqNo)
 	if err != nil {
 		return nil, err
 	}

@@ -215,7 +215,7 @@ func (h *History) findSignature(from synod.SeqNo) (synod.SeqNo, error) {
 	if h.cfg.Files != nil {
 		// A committed entry may be only in memory yet.
 		if at, err := h.cfg.Files.SignatureAfter(from-1, h.cfg.Committed().SeqNo); !errors.Is(err, ledger.ErrNotFound) {
-			return at, err
+			return at, atEntry(from, err)
 		}
 	}
 	const firstRead = 4 // entries

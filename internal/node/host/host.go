@@ -28,7 +28,12 @@ type Host struct {
 	Issuer, Subject string
 	// NodeID identifies the node.
 	NodeID synod.NodeID
-	// IndexDir is where key indexes make their files, on IndexFS. nil is the real disk.
+	// MayRecord reports whether the service is open, so that a primary may record the segments of indexes. nil means never.
+	MayRecord func() bool
+	// IndexMemory is for the key indexes, in bytes. LeafLength is only for tests; see indexing.Config.
+	IndexMemory int64
+	LeafLength  synod.SeqNo
+	// IndexDir is where key indexes without a version make their files, on IndexFS. nil is the real disk.
 	IndexDir string
 	IndexFS  ledger.FS
 	// Pauses lists the indexes that wait for a shortage to end. It may be nil.
@@ -38,6 +43,8 @@ type Host struct {
 
 	mu      sync.Mutex
 	indexes map[string]index // by name; guarded by mu
+	stops   []func()         // of the goroutines in running; guarded by mu
+	running sync.WaitGroup
 }
 
 var _ app.Node = (*Host)(nil)

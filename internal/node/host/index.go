@@ -22,16 +22,41 @@ const indexesMax = 64
 
 // index is an installed index.
 type index struct {
-	stop func()
-	upTo func() (synod.SeqNo, error)
-	keys *keyindex.Index // nil if the application has the content
+	stop   func()
+	upTo   func() (synod.SeqNo, error)
+	keys   *keyindex.Index // nil unless the node has the content in files
+	search *keySearch      // nil unless it is a declared key index
 }
 
 // InstallIndexes installs the indexes that an application has declared.
 func (h *Host) InstallIndexes(a *app.App) error {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	var recorded, others []app.Index
 	for _, ix := range a.Indexes() {
-		if err := h.InstallIndex(ix); err != nil {
+		err := h.admit(ix)
+		if err != nil {
 			return err
+		}
+		h.Past.NoteIndex()
+		if ix.Version == "" {
+			others = append(others, ix)
+			h.indexes[ix.Name] = h.follow(ix)
+		} else {
+			recorded = append(recorded, ix)
+			h.indexes[ix.Name] = index{stop: func() {}}
+		}
+	}
+	for _, group := range [][]app.Index{recorded, others} {
+		searches := h.searchKeys(group)
+		for _, ix := range group {
+			installed := h.indexes[ix.Name]
+			installed.search = searches[ix.Name]
+			if ix.Version != "" {
+				installed.upTo = installed.search.index.Ready
+			}
+			h.indexes[ix.Name] = installed
+			ix.AttachSearch(installed.search)
 		}
 	}
 	return nil
@@ -39,11 +64,20 @@ func (h *Host) InstallIndexes(a *app.App) error {
 
 // InstallIndex installs an index, which then receives all committed writes. See app.Node.
 func (h *Host) InstallIndex(ix app.Index) error {
-	if ix.Map == tables.Idempotency {
-		return fmt.Errorf("index %q: only the node reads the map %s", ix.Name, ix.Map)
-	}
 	h.mu.Lock()
 	defer h.mu.Unlock()
+	err := h.admit(ix)
+	if err == nil {
+		h.indexes[ix.Name] = h.follow(ix)
+	}
+	return err
+}
+
+// admit returns an error if an index cannot be installed. The caller holds mu.
+func (h *Host) admit(ix app.Index) error {
+	if tables.IsOnlyForNodes(ix.Map) {
+		return fmt.Errorf("index %q: only the node reads the map %s", ix.Name, ix.Map)
+	}
 	if _, there := h.indexes[ix.Name]; there {
 		return fmt.Errorf("index %q is installed already", ix.Name)
 	}
@@ -53,6 +87,11 @@ func (h *Host) InstallIndex(ix app.Index) error {
 	if h.indexes == nil {
 		h.indexes = map[string]index{}
 	}
+	return nil
+}
+
+// follow passes the committed writes to an index's Apply.
+func (h *Host) follow(ix app.Index) index {
 	var installed index
 	if ix.Attach != nil {
 		installed.keys = h.newKeys(ix.Name)
@@ -70,8 +109,7 @@ func (h *Host) InstallIndex(ix app.Index) error {
 		installed.stop = h.Store.Follow(ix.Map, apply)
 		installed.upTo = func() (synod.SeqNo, error) { return h.Committed().SeqNo, nil }
 	}
-	h.indexes[ix.Name] = installed
-	return nil
+	return installed
 }
 
 // newKeys returns the empty content of a key index.
@@ -86,12 +124,20 @@ func (h *Host) newKeys(name string) *keyindex.Index {
 // again at each restart.
 func (h *Host) notifyIndex(ix app.Index, id synod.TxID, w kv.MapWrites) {
 	defer func() {
-		if v := recover(); v != nil && h.Logger != nil {
-			h.Logger.LogAttrs(context.Background(), slog.LevelError, "an application index panicked; the writes of one transaction are missing in it",
-				slog.String("index", ix.Name), slog.String("tx", id.String()), slog.String("err", fmt.Sprintf("a %T", v)))
+		v := recover()
+		if v != nil {
+			h.logPanic(ix, id, v)
 		}
 	}()
 	ix.Apply(id, writesOf(w))
+}
+
+// logPanic logs only the type of a panic, whose value can be private.
+func (h *Host) logPanic(ix app.Index, id synod.TxID, v any) {
+	if h.Logger != nil {
+		h.Logger.LogAttrs(context.Background(), slog.LevelError, "an application index panicked; the writes of one transaction are missing in it",
+			slog.String("index", ix.Name), slog.String("tx", id.String()), slog.String("err", fmt.Sprintf("a %T", v)))
+	}
 }
 
 func writesOf(w kv.MapWrites) []app.Write {
@@ -125,6 +171,9 @@ func (h *Host) UninstallIndex(name string) bool {
 		return false
 	}
 	ix.stop()
+	if ix.search != nil {
+		ix.search.uninstalled.Store(true)
+	}
 	if ix.keys != nil {
 		ix.keys.Close()
 	}
@@ -137,6 +186,12 @@ func (h *Host) Close() {
 	for _, name := range h.Indexes() {
 		h.UninstallIndex(name)
 	}
+	h.mu.Lock()
+	for _, stop := range h.stops {
+		stop()
+	}
+	h.mu.Unlock()
+	h.running.Wait()
 }
 
 // Indexes returns the sorted names of the installed indexes.

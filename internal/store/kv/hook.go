@@ -21,15 +21,20 @@ type hooks struct {
 
 // follower is a hook that was registered while the store was in use.
 type follower struct {
-	mapName string
-	hook    Hook
+	wants func(mapName string) bool
+	hook  Hook
 }
 
 // Follow registers a commit hook for a store that is already in use. The hook runs for all
 // transactions that are committed from now on, until stop is called. Follow is safe to call
 // from any goroutine. When stop returns, one last call of the hook can still be running.
 func (s *Store) Follow(mapName string, hook Hook) (stop func()) {
-	f := &follower{mapName, hook}
+	return s.FollowAll(func(name string) bool { return name == mapName }, hook)
+}
+
+// FollowAll is Follow for all maps that wants accepts.
+func (s *Store) FollowAll(wants func(mapName string) bool, hook Hook) (stop func()) {
+	f := &follower{wants, hook}
 	s.changeFollowers(func(list []*follower) []*follower { return append(list, f) })
 	return func() {
 		s.changeFollowers(func(list []*follower) []*follower {
@@ -55,7 +60,7 @@ func (h *hooks) following() []*follower {
 // wanted reports whether any hook needs the writes to this map.
 func (h *hooks) wanted(mapName string) bool {
 	return len(h.onCommit[mapName]) > 0 ||
-		slices.ContainsFunc(h.following(), func(f *follower) bool { return f.mapName == mapName })
+		slices.ContainsFunc(h.following(), func(f *follower) bool { return f.wants(mapName) })
 }
 
 type pendingWrites struct {
@@ -107,7 +112,7 @@ func (h *hooks) committed(seqno synod.SeqNo) {
 			hook(p.id, p.w)
 		}
 		for _, f := range h.following() {
-			if f.mapName == p.w.Name {
+			if f.wants(p.w.Name) {
 				f.hook(p.id, p.w)
 			}
 		}

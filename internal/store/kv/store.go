@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"sync"
+	"sync/atomic"
 
 	"synod"
 )
@@ -40,6 +41,8 @@ type Store struct {
 	hooks  hooks    // set before the first use and then only read, except for the followers
 
 	followMu sync.Mutex // held during changes of hooks.followers
+
+	written atomic.Int64 // see Written
 
 	// These fields belong to the writer.
 	writes fifo[write] // writes of the commits in the list below
@@ -94,6 +97,9 @@ func (s *Store) Compacted() synod.TxID {
 	return s.floor.id
 }
 
+// Written returns the bytes of all keys and values that Commit has received.
+func (s *Store) Written() int64 { return s.written.Load() }
+
 // table returns the table of a map, or nil if there is none.
 func (s *Store) table(name string) *table {
 	t, _ := s.tables.Load(name)
@@ -126,11 +132,15 @@ func (s *Store) Commit(ws *WriteSet, id synod.TxID) error {
 	}
 	s.stamp++
 	at := place{id, s.stamp}
-	n := 0
+	n, size := 0, 0
 	if ws != nil {
 		for i := range ws.Maps {
 			n += s.install(&ws.Maps[i], at)
+			for _, w := range ws.Maps[i].Writes {
+				size += len(w.Key) + len(w.Value)
+			}
 		}
+		s.written.Add(int64(size))
 	}
 	// The local hooks must apply the transaction's effects before anybody can read it.
 	if ws != nil {

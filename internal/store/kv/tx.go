@@ -33,7 +33,7 @@ type Tx struct {
 	wrote bool
 	blind bool // its reads are not recorded
 
-	hidden string // see Hide
+	hidden func(mapName string) bool // see Hide; may be nil
 
 	maps   []txMap
 	maps1  [4]txMap          // memory for the first maps: those of a caller, and of a small handler
@@ -91,7 +91,7 @@ func (tx *Tx) use(name string) *txMap {
 		tx.maps = tx.maps1[:0]
 	}
 	m := txMap{name: name, place: uint32(len(tx.maps))} //nolint:gosec // memory ends long before
-	if name != tx.hidden || name == "" {
+	if tx.hidden == nil || !tx.hidden(name) {
 		m.table = tx.store.table(name)
 	}
 	if m.place == fewMaps {
@@ -123,9 +123,9 @@ func (tx *Tx) WithoutConflicts(read func()) {
 	read()
 }
 
-// Hide makes one map look empty to the transaction, except to Peek. Its reads still conflict with
-// later writes. Call it before the map's first use.
-func (tx *Tx) Hide(mapName string) { tx.hidden = mapName }
+// Hide makes some maps look empty to the transaction, except to Peek. Its reads still conflict with
+// later writes. Call it before their first use.
+func (tx *Tx) Hide(hidden func(mapName string) bool) { tx.hidden = hidden }
 
 // Peek returns a key's value in the snapshot, and the transaction that wrote it. The transaction's
 // own writes are not included, and nothing is recorded as read.

@@ -2,6 +2,7 @@ package ledger
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"synod"
@@ -44,4 +45,22 @@ func (l *Log) Gaps(from synod.SeqNo) (gaps Gaps) {
 // missingBefore describes the gap between an entry and a later chunk.
 func missingBefore(c *chunk, last synod.SeqNo) string {
 	return fmt.Sprintf("entries %d to %d are missing before this ledger chunk", last+1, c.start-1)
+}
+
+// GapAround returns the gap with an entry that the log lacks.
+func (l *Log) GapAround(seqno synod.SeqNo) Gap {
+	l.mu.RLock()
+	defer l.mu.RUnlock()
+	gap := Gap{1, seqno}
+	i, found := slices.BinarySearchFunc(l.chunks, seqno, holds)
+	if found {
+		return Gap{seqno, seqno} // the entry has arrived meanwhile
+	}
+	if i > 0 {
+		gap.First = l.chunks[i-1].end + 1
+	}
+	if i < len(l.chunks) {
+		gap.Last = l.chunks[i].start - 1
+	}
+	return gap
 }

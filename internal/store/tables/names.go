@@ -121,9 +121,11 @@ const (
 //
 // Only the node reads and writes them. Their prefix hides them from the scripts of earlier releases too.
 const (
-	Idempotency = "ccf.internal.synod.idempotency" // digest of caller and key, 32 bytes raw → record raw; responses to recent writes with an `Idempotency-Key`; a key of 2 bytes has the newest forgotten seqno
-	Notes       = "ccf.internal.synod.notes"       // proposal ID/member ID/kind raw → list of base64 json; members' signed comments and source statements, which /gov serves to everybody
-	CIKeys      = "ccf.internal.synod.ci_keys"     // member ID raw → base64 json; the signed message in which each member names or revokes its CI key
+	Idempotency   = "ccf.internal.synod.idempotency"    // digest of caller and key, 32 bytes raw → record raw; responses to recent writes with an `Idempotency-Key`; a key of 2 bytes has the newest forgotten seqno
+	IndexSegments = "ccf.internal.synod.index_segments" // digest of an index's version, 16 bytes, and first seqno raw → segment raw; the segments of indexes that have no parent; the digest alone has the index's salt
+	IndexBlocks   = "ccf.internal.synod.index_blocks"   // digest of an index's version raw → block raw; the block of a segment that was written last; only the ledger keeps earlier ones
+	Notes         = "ccf.internal.synod.notes"          // proposal ID/member ID/kind raw → list of base64 json; members' signed comments and source statements, which /gov serves to everybody
+	CIKeys        = "ccf.internal.synod.ci_keys"        // member ID raw → base64 json; the signed message in which each member names or revokes its CI key
 )
 
 // Synod's own: what may join on platforms that CCF does not have

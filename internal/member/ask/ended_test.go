@@ -7,7 +7,6 @@ import (
 	"net/http/httptest"
 	"strings"
 	"testing"
-	"time"
 
 	"synod"
 	"synod/client"
@@ -18,7 +17,8 @@ import (
 )
 
 // dialBusy returns a client of a node with a million transactions, whose view 3 begins at 950,000.
-func dialBusy(t *testing.T) *client.Client {
+// It lacks the ledger files before first.
+func dialBusy(t *testing.T, first synod.SeqNo) *client.Client {
 	t.Helper()
 	idOf := func(seqno synod.SeqNo) synod.TxID {
 		if seqno < 950_000 {
@@ -32,19 +32,21 @@ func dialBusy(t *testing.T) *client.Client {
 	end := func(id string) readers.Write {
 		return readers.Write{Map: tables.ProposalsInfo, Key: []byte(id), Value: []byte(`{"proposer_id":"m","state":"Rejected","ballots":{}}`)}
 	}
-	history := []transaction{
+	history := []struct {
+		id     synod.TxID
+		writes []readers.Write
+	}{
 		{idOf(10), []readers.Write{body("old"), end("old")}},
 		{idOf(930_000), []readers.Write{body("before"), end("before")}},
 		{idOf(945_000), []readers.Write{{Map: tables.Members, Key: []byte("m"), Deleted: true}}},
 		{idOf(980_000), []readers.Write{body("across")}},
 		{idOf(980_001), []readers.Write{end("across")}},
 		{idOf(999_000), []readers.Write{body("new"), end("new")}},
-		{idOf(1_000_001), []readers.Write{{Map: tables.COSESignatures}}},
 	}
 	node := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("x-ms-ccf-transaction-id", "3.1000000")
 		if r.URL.Path != "/node/changes" {
-			_, _ = fmt.Fprint(w, `{"value":[],"view_history":["1.1","2.1","3.950000"]}`)
+			_, _ = fmt.Fprintf(w, `{"value":[],"view_history":["1.1","2.1","3.950000"],"ledger_first_seqno":%d}`, first)
 			return
 		}
 		since, _ := synod.ParseTxID(r.Header.Get("last-event-id")) // zero for the start
@@ -52,12 +54,20 @@ func dialBusy(t *testing.T) *client.Client {
 			http.Error(w, "no such transaction", http.StatusGone)
 			return
 		}
+		if since.SeqNo+1 < first {
+			http.Error(w, `{"error":{"code":"ResourceNotFound","message":"a file is missing"}}`, http.StatusNotFound)
+			return
+		}
+		if since.IsZero() && strings.Contains(r.URL.RawQuery, tables.COSESignatures) {
+			t.Error("the feed of the whole history has the signatures, so the node would read each transaction")
+		}
 		w.Header().Set("content-type", "text/event-stream")
 		for _, tx := range history {
 			if tx.id.SeqNo > since.SeqNo {
 				_, _ = fmt.Fprintf(w, "id: %s\ndata: %s\n\n", tx.id, testkit.Must(json.Marshal(map[string]any{"writes": tx.writes})))
 			}
 		}
+		_, _ = fmt.Fprint(w, "id: 3.1000001\n\n")
 	}))
 	t.Cleanup(node.Close)
 	c := testkit.Must(client.Dial(node.URL, client.WithServiceCertificate([]byte(identity.CertPEM(node.Certificate().Raw)))))
@@ -65,20 +75,14 @@ func dialBusy(t *testing.T) *client.Client {
 	return c
 }
 
-func TestSearchFindsTheNewestProposalsFirst(t *testing.T) {
+func TestMissingFileHidesOnlyOldProposals(t *testing.T) {
 	t.Parallel()
-	c := dialBusy(t)
-	for _, tt := range []struct {
-		length       synod.SeqNo
-		wanted, want string
-	}{
-		{quickLength, "", "before (outdated), across, new, only the newest 100000 of 1000000 transactions were read"},
-		{0, "", "old, before, across, new"},
-		{0, "new", "new"},
-		{0, "across", "across, new"},
-		{0, "before", "old, before, across, new"}, // for the members of its time
+	for first, want := range map[synod.SeqNo]struct{ found, after string }{
+		1:       {"old, before, across, new", ""},
+		500:     {"before (outdated), across, new", "after transaction 900000 were read"},
+		990_000: {"new", "after transaction 989999 were read"},
 	} {
-		found, err := EndedProposals(t.Context(), c, Limits{Time: time.Minute, Length: tt.length}, func(p *Ended) bool { return p.ID == tt.wanted })
+		found, err := EndedProposals(t.Context(), dialBusy(t, first), func(*Ended) bool { return true })
 		var got []string
 		for _, p := range found {
 			if p.Outdated {
@@ -86,11 +90,12 @@ func TestSearchFindsTheNewestProposalsFirst(t *testing.T) {
 			}
 			got = append(got, p.ID)
 		}
-		if err != nil {
-			got = append(got, err.Error())
+		if strings.Join(got, ", ") != want.found {
+			t.Errorf("files from %d: got %q, want %q", first, got, want.found)
 		}
-		if strings.Join(got, ", ") != tt.want {
-			t.Errorf("%q within %d: got %q, want %q", tt.wanted, tt.length, got, tt.want)
+		saysWhy := err != nil && strings.Contains(err.Error(), "a file is missing") && strings.Contains(err.Error(), want.after)
+		if want.after == "" && err != nil || want.after != "" && !saysWhy {
+			t.Errorf("files from %d: got the error %v, want %q", first, err, want.after)
 		}
 	}
 }

@@ -1,0 +1,135 @@
+package host
+
+import (
+	"context"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"synod"
+	"synod/app"
+	"synod/internal/node/indexing"
+	"synod/internal/store/kv"
+	"synod/internal/store/segment"
+	"synod/internal/store/tables"
+)
+
+// Each term begins with the position of its key index, and then with one of these.
+const (
+	// termOfKey is followed by the key.
+	termOfKey = 'k'
+	// termOfPanic lists the transactions on which the application's function has panicked.
+	termOfPanic = 'p'
+)
+
+// searchKeys makes one index for several key indexes, so that the node reads each transaction once for all. It returns
+// a search for each. Either all of them have a version, or none. The caller holds mu.
+func (h *Host) searchKeys(declared []app.Index) map[string]*keySearch {
+	if len(declared) == 0 {
+		return nil
+	}
+	slices.SortFunc(declared, func(a, b app.Index) int { return strings.Compare(a.Name, b.Name) })
+	def := indexing.Definition{
+		Reads: func(name string) bool {
+			return slices.ContainsFunc(declared, func(ix app.Index) bool { return ix.Map == name })
+		},
+		Terms: func(id synod.TxID, w kv.MapWrites, add func([]byte)) {
+			for i, ix := range declared {
+				if ix.Map == w.Name {
+					h.addTerms(byte(i), ix, id, w, add) //nolint:gosec // below indexesMax
+				}
+			}
+		},
+	}
+	var names []string
+	for _, ix := range declared {
+		names = append(names, ix.Name)
+		def.Private = def.Private || !tables.Access(ix.Map).Public
+		if ix.Version != "" {
+			def.Version += fmt.Sprintf("%q %q %q\n", ix.Name, ix.Map, ix.Version)
+		}
+	}
+	def.Name = strings.Join(names, ", ")
+	shared := h.startIndex(def, h.IndexMemory)
+	searches := map[string]*keySearch{}
+	for i, ix := range declared {
+		searches[ix.Name] = &keySearch{index: shared, position: byte(i)} //nolint:gosec // below indexesMax
+	}
+	return searches
+}
+
+// addTerms passes on the terms of a transaction for one key index. A panic must not stop the node: see notifyIndex.
+func (h *Host) addTerms(position byte, ix app.Index, id synod.TxID, w kv.MapWrites, add func([]byte)) {
+	defer func() {
+		v := recover()
+		if v != nil {
+			add([]byte{position, termOfPanic})
+			h.logPanic(ix, id, v)
+		}
+	}()
+	term := append(make([]byte, 0, 64), position, termOfKey)
+	for _, write := range writesOf(w) {
+		for _, key := range ix.Keys(write) {
+			add(append(term, key...))
+		}
+	}
+}
+
+// keySearch implements app.KeySearch.
+type keySearch struct {
+	index       *indexing.Index
+	position    byte
+	uninstalled atomic.Bool
+}
+
+var errUninstalled = fmt.Errorf("%w: the index is not installed on this node", app.ErrNotYet)
+
+// searchPatience is how long a request reads transactions that are not indexed, before its client is told to retry.
+const searchPatience = time.Second
+
+// Search implements app.KeySearch.
+func (s *keySearch) Search(ctx context.Context, q app.KeyQuery) ([]synod.SeqNo, error) {
+	if s.uninstalled.Load() {
+		return nil, errUninstalled
+	}
+	term := []byte{s.position, termOfKey}
+	if q.Panicked {
+		term[1] = termOfPanic
+	}
+	query := indexing.Query{
+		Range: segment.Range{From: q.From, To: q.To}, Terms: [][]byte{append(term, q.Key...)},
+		Limit: max(q.Limit, 0), Descending: q.Last, Patience: searchPatience,
+	}
+	if q.Ready {
+		ready, _ := s.index.Ready() // the reason concerns later transactions
+		query.To = min(query.To, ready)
+		query.Patience = 0
+	}
+	result, err := s.index.Search(ctx, query)
+	if errors.Is(err, indexing.ErrDiffers) {
+		return nil, synod.Errorf(500, synod.CodeInternalError, "The index cannot be used: %s.", err)
+	}
+	if q.Last {
+		slices.Reverse(result.Found)
+	}
+	return result.Found, err
+}
+
+// Keys implements app.KeySearch. It needs memory for each key.
+func (s *keySearch) Keys(ctx context.Context) (int, error) {
+	const digestSize = 16
+	seen := map[[digestSize]byte]struct{}{}
+	prefix := string([]byte{s.position, termOfKey})
+	ready, _ := s.index.Ready() // the reason concerns later transactions
+	err := s.index.EachTerm(ctx, ready, func(term string) {
+		if strings.HasPrefix(term, prefix) {
+			digest := sha256.Sum256([]byte(term))
+			seen[[digestSize]byte(digest[:digestSize])] = struct{}{}
+		}
+	})
+	return len(seen), err
+}

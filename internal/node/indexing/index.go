@@ -1,0 +1,190 @@
+package indexing
+
+import (
+	"context"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"log/slog"
+	"sync/atomic"
+	"time"
+
+	"synod"
+	"synod/internal/base/ctxtime"
+	"synod/internal/store/kv"
+	"synod/internal/store/segment"
+)
+
+const (
+	// leafLength is the number of transactions after which the primary records a leaf.
+	leafLength = 8192
+	// leafBytes is the size of their writes after which it does so earlier. A node that starts may have to read that much.
+	leafBytes = 16 << 20
+	// levelMax is the highest level of segments. It limits the time of one merge, and what that adds to the ledger.
+	levelMax = 3
+	// memoryMin is the least memory of an index, in bytes.
+	memoryMin = 8 << 20
+	// lookEvery is the time between two looks for work.
+	lookEvery = 500 * time.Millisecond
+)
+
+// Definition says what an index contains.
+type Definition struct {
+	Name string // for messages
+	// Version stands for the behaviour of Terms. The index uses the segments that any node has recorded under the same
+	// version. Without one, it records nothing, and reads only the transactions that searches ask for.
+	Version string
+	// Private is set if Reads accepts a private map. Otherwise nothing is decrypted.
+	Private bool
+	Reads   func(mapName string) bool
+	// Terms calls add for each term of a transaction's writes to one map. add does not keep the term.
+	Terms func(id synod.TxID, w kv.MapWrites, add func(term []byte))
+}
+
+// Ledger reads committed transactions. *historical.History implements it.
+type Ledger interface {
+	// Scan verifies at least one of the transactions from..to, passes on their writes to the wanted maps, and returns
+	// the last one. private says whether a wanted map can be private.
+	Scan(from, to synod.SeqNo, private bool, want func(mapName string) bool, visit func(synod.TxID, kv.MapWrites)) (synod.SeqNo, error)
+	// IndexBlock returns the block that a transaction has stored, if check accepts it.
+	IndexBlock(seqno synod.SeqNo, check func([]byte) error) ([]byte, error)
+	// Holds returns an error if the node lacks the file with a transaction.
+	Holds(synod.SeqNo) error
+	// Skipped returns the snapshot of the last catch-up. What the node has learned before that must be forgotten.
+	Skipped() synod.SeqNo
+	// Hidden reports whether the store lacks the private maps, because the service is being recovered.
+	Hidden() bool
+}
+
+// Config has what an index uses of its node.
+type Config struct {
+	Ledger    Ledger
+	Store     *kv.Store
+	Committed func() synod.TxID
+	// MayRecord reports whether this node is the primary of an open service.
+	MayRecord func() bool
+	// Submit orders a transaction, and Await waits for its commit.
+	Submit func(*kv.Tx) (synod.TxID, error)
+	Await  func(context.Context, synod.TxID) error
+	// Memory is the limit in bytes. An index takes at least memoryMin.
+	Memory int
+	Logger *slog.Logger
+	// LeafLength replaces the constant with this name, in tests.
+	LeafLength synod.SeqNo
+}
+
+// Index is one index on one node. It is safe for concurrent use.
+type Index struct {
+	def    Definition
+	cfg    Config
+	prefix [prefixSize]byte // of its rows
+	recent *recent
+	blocks *blockCache
+	// scanning has one place. Searches for the same range would otherwise all read it.
+	scanning chan struct{}
+	// differs is set when a recorded segment is not what def.Terms returns.
+	differs atomic.Bool
+}
+
+// New returns an index that can be searched at once.
+func New(def Definition, cfg Config) *Index {
+	cfg.Memory = max(cfg.Memory, memoryMin)
+	if cfg.LeafLength == 0 {
+		cfg.LeafLength = leafLength
+	}
+	digest := sha256.Sum256([]byte("segments 1\x00" + def.Version))
+	return &Index{
+		def: def, cfg: cfg, prefix: [prefixSize]byte(digest[:prefixSize]), scanning: make(chan struct{}, 1),
+		recent: &recent{limit: cfg.Memory / 4 * 3, pieceLength: max(cfg.LeafLength/4, 1), skipped: cfg.Ledger.Skipped},
+		blocks: newBlockCache(cfg.Memory / 4),
+	}
+}
+
+// Run follows the commits and records segments, until ctx ends. Call it once, and only for an index with a version.
+func (ix *Index) Run(ctx context.Context) {
+	// Until the private maps are back, commits do not report the writes to them, and the store lacks the segments.
+	for ix.cfg.Ledger.Hidden() && ctx.Err() == nil {
+		_ = ctxtime.Sleep(ctx, lookEvery/10)
+	}
+	stop := ix.cfg.Store.FollowAll(ix.def.Reads, ix.committed)
+	defer stop()
+	// The hook misses what was ordered before it, and perhaps the transaction that is being ordered at this moment.
+	ix.recent.begin(ix.cfg.Store.Tip().SeqNo + 2)
+	r := &recorder{Index: ix, written: ix.cfg.Store.Written()}
+	for ctxtime.Sleep(ctx, ctxtime.UntilNext(lookEvery)) == nil {
+		r.work(ctx)
+	}
+}
+
+// committed adds a new transaction.
+func (ix *Index) committed(id synod.TxID, w kv.MapWrites) {
+	ix.recent.add(id.SeqNo, func(p *segment.Postings) { ix.extract(id, w, p) })
+}
+
+// extract adds the terms of a transaction's writes to one map.
+func (ix *Index) extract(id synod.TxID, w kv.MapWrites, to *segment.Postings) {
+	ix.def.Terms(id, w, func(term []byte) { to.Add(shorten(term), id.SeqNo) })
+}
+
+// shorten returns the form in which the index stores a term. It replaces the end of a long term by a digest. Only
+// such a term has termMax bytes.
+func shorten(term []byte) []byte {
+	const kept = 8
+	const termMax = kept + sha256.Size
+	if len(term) < termMax {
+		return term
+	}
+	digest := sha256.Sum256(term)
+	return append(term[:kept:kept], digest[:]...)
+}
+
+// ErrDiffers is the error of an index whose code has changed while its version has not.
+var ErrDiffers = errors.New("this node extracts other keys from a transaction than the nodes that have recorded the index. " +
+	"After each change of an index's function, give the index a new version")
+
+// Ready returns the last transaction up to which any search needs little time. The error is the reason if it cannot advance.
+func (ix *Index) Ready() (synod.SeqNo, error) {
+	committed := ix.cfg.Committed().SeqNo
+	d, err := ix.directory()
+	if err != nil {
+		return 0, err
+	}
+	if committed > 0 {
+		err = ix.cfg.Ledger.Holds(1)
+	}
+	if err != nil {
+		return 0, err
+	}
+	unread := synod.SeqNo(0)
+	for _, gap := range d.gaps(segment.Range{From: 1, To: committed}) {
+		for _, hole := range ix.recent.holes(gap) {
+			unread += hole.Len()
+			if unread > 2*ix.cfg.LeafLength {
+				return hole.From - 1, nil
+			}
+		}
+	}
+	return committed, nil
+}
+
+// directory returns the segments that the service has committed.
+func (ix *Index) directory() (directory, error) {
+	if ix.differs.Load() {
+		return directory{}, ErrDiffers
+	}
+	if ix.def.Version == "" {
+		return directory{}, nil
+	}
+	for {
+		tx, err := ix.cfg.Store.BeginAt(ix.cfg.Store.Compacted().SeqNo)
+		if errors.Is(err, kv.ErrCompacted) { // a commit has come in between
+			continue
+		}
+		if err != nil {
+			return directory{}, fmt.Errorf("read the segments of an index: %w", err)
+		}
+		d := readDirectory(tx, ix.prefix)
+		tx.Release()
+		return d, nil
+	}
+}

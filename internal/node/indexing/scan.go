@@ -1,0 +1,125 @@
+package indexing
+
+import (
+	"errors"
+	"fmt"
+	"time"
+
+	"synod"
+	"synod/app"
+	"synod/internal/store/kv"
+	"synod/internal/store/segment"
+)
+
+const (
+	// firstWindow is the number of transactions that a walk reads first. Many searches need only one. Each further
+	// read is four times as long, up to windowMax.
+	firstWindow = 16
+	windowMax   = 4096
+)
+
+// errImpatient is the error of a walk that has read transactions for as long as it may.
+var errImpatient = errors.New("this node is reading")
+
+// impatientError says what is left to read.
+type impatientError struct{ left segment.Range }
+
+func (e *impatientError) Error() string {
+	return fmt.Sprintf("%s the transactions %d to %d", errImpatient, e.left.From, e.left.To)
+}
+
+func (e *impatientError) Unwrap() []error { return []error{errImpatient, app.ErrNotYet} }
+
+// unrecorded visits a range from memory, and reads from the ledger what is not there.
+func (w *walk) unrecorded(r segment.Range) error {
+	for !r.Empty() {
+		part, ok, err := w.remembered(r)
+		if !ok {
+			part, err = w.read(r)
+		}
+		if err != nil {
+			return err
+		}
+		_, r = w.around(part, r)
+	}
+	return nil
+}
+
+// remembered visits the next part of a range, and returns it. If memory lacks that part, it only returns false with it.
+func (w *walk) remembered(r segment.Range) (part segment.Range, ok bool, err error) {
+	next := r.From
+	if w.descending {
+		next = r.To
+	}
+	part, ok = w.ix.recent.use(next, func(p *piece) { err = w.visit(p.Within(r), inMemory{&p.postings}) })
+	return part.Within(r), ok, err
+}
+
+// read visits the next part of a range from the ledger, and returns it.
+func (w *walk) read(r segment.Range) (segment.Range, error) {
+	if w.deadline.IsZero() {
+		w.deadline = time.Now().Add(w.patience)
+	} else if w.patience > 0 && time.Now().After(w.deadline) {
+		return r, &impatientError{r}
+	}
+	select {
+	case w.ix.scanning <- struct{}{}:
+		defer func() { <-w.ix.scanning }()
+	case <-w.ctx.Done():
+		return r, w.ctx.Err()
+	}
+	hole, ok, err := w.remembered(r) // another walk may have read it meanwhile
+	if ok {
+		return hole, err
+	}
+	skipped := w.ix.cfg.Ledger.Skipped()
+	p, err := w.readWindow(hole)
+	if err != nil {
+		return r, err
+	}
+	if !w.forgets {
+		w.ix.recent.keep(p, skipped)
+	}
+	return p.Range, w.visit(p.Range, inMemory{&p.postings})
+}
+
+// readWindow reads the first transactions of a range, in the order of the walk. A window can reach into a file that
+// is missing or damaged, although the walk would end before. So after a fault, it is made shorter.
+func (w *walk) readWindow(r segment.Range) (*piece, error) {
+	for {
+		length := min(w.window, r.Len())
+		window := segment.Range{From: r.From, To: r.From + length - 1}
+		if w.descending {
+			window = segment.Range{From: r.To - length + 1, To: r.To}
+		}
+		p, reads, err := w.readPiece(window)
+		if err != nil && length > 1 && w.ctx.Err() == nil {
+			w.window = length / 2
+			continue
+		}
+		if reads == 1 { // otherwise the transactions are large
+			w.window = min(4*w.window, windowMax)
+		}
+		return p, err
+	}
+}
+
+// readPiece reads a range. If the walk ascends, it returns what one read of the ledger gives.
+func (w *walk) readPiece(r segment.Range) (p *piece, reads int, _ error) {
+	ix := w.ix
+	p = &piece{Range: segment.Range{From: r.From, To: r.From - 1}}
+	for reads == 0 || w.descending && p.To < r.To {
+		if w.ctx.Err() != nil {
+			return nil, reads, w.ctx.Err()
+		}
+		last, err := ix.cfg.Ledger.Scan(p.To+1, r.To, ix.def.Private, ix.def.Reads, func(id synod.TxID, m kv.MapWrites) {
+			ix.extract(id, m, &p.postings)
+		})
+		if err != nil {
+			return nil, reads, err
+		}
+		p.To = last
+		reads++
+	}
+	return p, reads, nil
+}
