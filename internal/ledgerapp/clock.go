@@ -4,7 +4,6 @@ import (
 	"encoding/binary"
 	"time"
 
-	"synod"
 	"synod/app"
 	"synod/internal/ledgerapp/wire"
 )
@@ -15,12 +14,8 @@ const clockMap = "private:synod.clock"
 // seconds is a time since 1970. No entry has the time 0.
 type seconds uint64
 
-const (
-	// secondsMax is the end of the year 9999, after which RFC 3339 has no spelling.
-	secondsMax = 253_402_300_799
-	// periodLevels is the number of bits of secondsMax.
-	periodLevels = 38
-)
+// secondsMax is the end of the year 9999, after which RFC 3339 has no spelling.
+const secondsMax = 253_402_300_799
 
 func (s seconds) encode() []byte { return binary.BigEndian.AppendUint64(nil, uint64(s)) }
 
@@ -55,44 +50,4 @@ func advanceClock(c *app.Context) (now, previous seconds) {
 		c.Tx().Put(clockMap, onlyKey, now.encode())
 	}
 	return now, previous
-}
-
-// The index finds only exact keys, but a query may name any time. So it has the first entry of each period,
-// where period n of a level is the 2^level seconds from n × 2^level on. All time from any second on consists
-// of at most one period of each level, and these have odd numbers.
-
-func periodKey(level byte, n seconds) []byte { return append([]byte{'t', level}, n.encode()...) }
-
-// periodsBegun returns the keys of the periods in which an entry is the first one.
-func periodsBegun(previous, now seconds) (keys [][]byte) {
-	for level := byte(0); now != previous; level++ {
-		if now%2 == 1 {
-			keys = append(keys, periodKey(level, now))
-		}
-		now /= 2
-		previous /= 2
-	}
-	return keys
-}
-
-// firstSince returns the first entry whose time is not before t, or last + 1 if there is none up to last.
-// start is 1 or a reset, and no other reset follows up to last.
-func (l *ledger) firstSince(c *app.Context, t time.Time, start, last synod.SeqNo) (synod.SeqNo, error) {
-	if t.After(time.Unix(secondsMax, 0)) {
-		return last + 1, nil
-	}
-	n := secondsFrom(t)
-	for level := range byte(periodLevels) {
-		if n%2 == 1 {
-			found, err := l.byMetadata.Find(c, periodKey(level, n), start, last, 1)
-			if err != nil {
-				return 0, err
-			}
-			if len(found) > 0 {
-				return found[0], nil
-			}
-		}
-		n = (n + 1) / 2
-	}
-	return last + 1, nil
 }

@@ -82,7 +82,7 @@ func (f fixture) list(query string) (entries []wire.Entry, pages int) {
 func (f fixture) ready(target string) *apptest.Answer {
 	f.t.Helper()
 	for {
-		if a := f.admin.Get(target); a.Header(loadingHeader) == "" && a.Status() != 503 {
+		if a := f.admin.Get(target); a.Header(wire.LoadingHeader) == "" && a.Status() != 503 {
 			return a
 		}
 	}

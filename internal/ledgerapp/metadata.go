@@ -61,11 +61,10 @@ func fileKey(digest []byte) []byte { return append([]byte("f"), digest...) }
 // metadataKeysOf returns the keys by which the second index finds an entry.
 func metadataKeysOf(w app.Write) [][]byte {
 	m := decodeMetadata(w.Value)
-	keys := periodsBegun(m.previous, m.time)
-	if m.time < m.previous { // after a reset, all periods begin again
-		keys = append(periodsBegun(0, m.time), resetKey)
+	keys := [][]byte{timedKey, writerKey(m.writer)}
+	if m.time < m.previous {
+		keys = append(keys, resetKey)
 	}
-	keys = append(keys, writerKey(m.writer))
 	if len(m.fileDigest) > 0 {
 		keys = append(keys, fileKey(m.fileDigest))
 	}

@@ -136,7 +136,9 @@ func (l *ledger) splitByTimes(c *app.Context, in selection, s search) (parts []s
 	if in.Since == "" && in.Until == "" {
 		return []search{s}, false, nil
 	}
-	resets, err := l.byMetadata.Find(c, resetKey, 1, s.to, 0)
+	// Most ledgers have never had a reset, and then need no old file for this.
+	newestReset, _ := c.Tx().VersionOfPreviousWrite(resetMap, onlyKey)
+	resets, err := l.byMetadata.Find(c, resetKey, 1, min(s.to, newestReset), 0)
 	if err != nil {
 		return nil, false, err
 	}
@@ -151,7 +153,6 @@ func (l *ledger) splitByTimes(c *app.Context, in selection, s search) (parts []s
 		}
 		parts = append(parts, part)
 	}
-	newestReset, _ := c.Tx().VersionOfPreviousWrite(resetMap, onlyKey)
 	passed = parts[len(resets)].to < s.to && newestReset <= s.to
 	if s.descending {
 		slices.Reverse(parts)
@@ -159,19 +160,25 @@ func (l *ledger) splitByTimes(c *app.Context, in selection, s search) (parts []s
 	return parts, passed, nil
 }
 
-// narrowToTimes takes the entries before start, and those outside since and until, out of a search. For start, see firstSince.
+// narrowToTimes takes the entries before start, and those outside since and until, out of a search. start is 1 or a
+// reset, and no other reset follows in the search.
 func (l *ledger) narrowToTimes(c *app.Context, in selection, start synod.SeqNo, s *search) error {
 	since, until, err := in.times()
 	if err != nil {
 		return err
 	}
-	first, err := l.firstSince(c, since, start, s.to) // without since, this leaves out the old entries, which have no time
-	s.from = max(s.from, first)
-	if err != nil || in.Until == "" {
-		return err
+	if in.Until != "" {
+		after, err := l.firstSince(c, until, start, s.to)
+		if err != nil {
+			return err
+		}
+		s.to = after - 1
 	}
-	after, err := l.firstSince(c, until, start, s.to)
-	s.to = after - 1
+	s.from = max(s.from, start)
+	if s.from > s.to {
+		return nil
+	}
+	s.from, err = l.firstSince(c, since, s.from, s.to) // without since, this leaves out the old entries, which have no time
 	return err
 }
 

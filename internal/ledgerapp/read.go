@@ -4,15 +4,11 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"strconv"
 
 	"synod"
 	"synod/app"
 	"synod/internal/ledgerapp/wire"
 )
-
-// loadingHeader has the cause of the state Loading, for which Azure's bodies have no field.
-const loadingHeader = "x-synod-loading"
 
 var errPending = fmt.Errorf("the transaction is not committed, and so %w", app.ErrNotYet)
 
@@ -60,17 +56,6 @@ func committedID(c *app.Context, text string) (synod.TxID, error) {
 func unknown(c *app.Context, id synod.TxID) error {
 	c.Provisional()
 	return synod.Errorf(404, synod.CodeTransactionPendingOrUnknown, "Transaction %s is unknown. The last committed one is %s.", id, c.Node().Committed())
-}
-
-// unlessLoading returns nil for an error that ends by itself. The response must then have the state Loading.
-func unlessLoading(c *app.Context, err error) error {
-	if !errors.Is(err, app.ErrNotYet) {
-		return err
-	}
-	c.Provisional()
-	c.SetHeader(loadingHeader, strconv.QuoteToASCII(err.Error()))
-	c.Response().Header.Delete("retry-after") // SDKs would take the response for a failure
-	return nil
 }
 
 func statusOf(c *app.Context, in ofTransaction) (wire.Status, error) {
@@ -136,7 +121,7 @@ func currentEntry(c *app.Context, in inCollection) (wire.Entry, error) {
 	r, err := readRecord(c, seqno)
 	if errors.Is(err, app.ErrNotYet) { // this body has no state
 		c.Provisional()
-		return e, synod.Errorf(503, synod.CodeHistoryNotReady, "Cannot read the entry: %s. Retry later.", err)
+		return e, &synod.Error{Status: 503, Code: synod.CodeHistoryNotReady, Message: fmt.Sprintf("Cannot read the entry: %s. Retry later.", err), Cause: err}
 	}
 	e.Contents = r.Contents
 	return e, err

@@ -56,6 +56,25 @@ func (l *ledger) resetTime(c *app.Context, in newReset) (out wire.TimeReset, _ e
 	return wire.TimeReset{From: previous.String(), To: now.String()}, err
 }
 
+// An index finds only exact keys, but a reset needs the latest of many times. So the index has the beginnings of each time's
+// binary number. Period n of a level is the 2^level seconds from n × 2^level on.
+
+// periodLevels is the number of bits of secondsMax.
+const periodLevels = 38
+
+func periodKey(level byte, n seconds) []byte { return append([]byte{'t', level}, n.encode()...) }
+
+// periodsOf returns the keys of the periods with odd numbers in which a time lies.
+func periodsOf(t seconds) (keys [][]byte) {
+	for level := byte(0); t != 0; level++ {
+		if t%2 == 1 {
+			keys = append(keys, periodKey(level, t))
+		}
+		t /= 2
+	}
+	return keys
+}
+
 // closedKeysOf returns the periods in which the until of a closed manifest lies. Unlike a row, an index also has
 // the manifests of release 0.4.0.
 func closedKeysOf(w app.Write) [][]byte {
@@ -68,7 +87,7 @@ func closedKeysOf(w app.Write) [][]byte {
 		return nil
 	}
 	until, _ := parseTime("until", m.Query.Until) // it fails only before the year 0, where there is nothing to close
-	return periodsBegun(0, secondsFrom(until))
+	return periodsOf(secondsFrom(until))
 }
 
 // closedUntil returns the latest until of all closed manifests, or 0. It finds one bit after the other.

@@ -14,7 +14,7 @@ const manageBodyMax = 1 << 20
 // ledger has what one node keeps outside the key-value store.
 type ledger struct {
 	index      *app.KeyIndex // by listKey
-	byMetadata *app.KeyIndex // by writerKey, fileKey, periodKey and resetKey
+	byMetadata *app.KeyIndex // by writerKey, fileKey, timedKey and resetKey
 	closed     *app.KeyIndex // closed manifests, by periodKey
 }
 
@@ -23,10 +23,11 @@ func New() *app.App {
 	a := app.New("ledger").Describe("Ledger", "An append-only store with the API of Azure Confidential Ledger.", wire.APIVersion)
 	a.NameAccessTables(granted.Name(), assigned.Name(), roles.Name())
 	a.AnnounceExpiry(listCredentials)
+	// Ledgers keep these indexes. TestIndexesKeepTheirVersion fails if a function changes without its version.
 	l := &ledger{
-		index:      a.IndexBy("entries", recordsMap, listKeysOf),
-		byMetadata: a.IndexBy("metadata", metadataMap, metadataKeysOf),
-		closed:     a.IndexBy("manifests", manifestMap, closedKeysOf),
+		index:      a.IndexBy("entries", recordsMap, listKeysOf).Version("1"),
+		byMetadata: a.IndexBy("metadata", metadataMap, metadataKeysOf).Version("1"),
+		closed:     a.IndexBy("manifests", manifestMap, closedKeysOf).Version("1"),
 	}
 
 	addAppendRoutes(a)
@@ -81,7 +82,7 @@ func route[In, Out any](a *app.App, method, path string, need rights, f func(*ap
 		if err := checkLists(c.Request); err != nil {
 			return err
 		}
-		return typed(c)
+		return nameFile(c, typed(c))
 	}
 	if method == "GET" {
 		e.ReadOnly()

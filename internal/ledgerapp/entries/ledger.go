@@ -1,12 +1,14 @@
 package entries
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"net/http"
 	"net/url"
+	"strconv"
 	"strings"
 	"time"
 
@@ -104,15 +106,35 @@ func appendRequest(e wire.Entry, query url.Values) client.Request {
 // read gets what is committed already. Service.Read outlasts failures, but also waits for the
 // writes of other users, so it comes second.
 func (l *Ledger) read(ctx context.Context, path string, out any) error {
+	_, err := l.readLoading(ctx, path, out)
+	return err
+}
+
+// readLoading is read. If the response has the state Loading, it also returns the node's reason. It fails if that
+// state lasts until an operator acts.
+func (l *Ledger) readLoading(ctx context.Context, path string, out any) (reason string, _ error) {
 	ctx, cancel := ctxtime.WithTimeout(ctx, l.timeout)
 	defer cancel()
-	_, err := l.Client().Get(ctx, path, out)
+	var header http.Header
+	resp, err := l.Client().Get(ctx, path, out)
+	if err == nil {
+		header = resp.Header
+	}
 	refused := refusal(err)
 	unreachable := errors.As(err, new(*client.UnansweredError)) || transport.IsNetworkError(err)
 	if unreachable || (refused.Status >= http.StatusInternalServerError && refused.Code != wire.CodeNotSetUp) {
-		_, err = l.Read(ctx, path, out)
+		var res *client.Result
+		res, err = l.Read(ctx, path, out)
+		if err == nil {
+			header = res.Header
+		}
 	}
-	return err
+	missing, _ := strconv.Unquote(header.Get(wire.MissingHeader)) // empty without the header
+	if missing != "" {
+		return "", hint.Add(errors.New(missing), "until then, ask only for the transactions before or after that file")
+	}
+	reason, _ = strconv.Unquote(header.Get(wire.LoadingHeader))
+	return reason, err
 }
 
 // Prove fetches the receipt of r.TransactionID into r, verifies r, and returns its entry.
@@ -168,7 +190,8 @@ func (l *Ledger) Pages(ctx context.Context, query url.Values, do func([]wire.Ent
 	advanced := time.Now()
 	for link := path("transactions", query); link != ""; {
 		var page wire.Page
-		if err := l.read(ctx, link, &page); err != nil {
+		reason, err := l.readLoading(ctx, link, &page)
+		if err != nil {
 			return adviseOnRelease(err)
 		}
 		if len(page.Entries) > 0 {
@@ -180,7 +203,7 @@ func (l *Ledger) Pages(ctx context.Context, query url.Values, do func([]wire.Ent
 			link = page.NextLink
 			advanced = time.Now()
 		} else if l.timeout > 0 && time.Since(advanced) > l.timeout {
-			return fmt.Errorf("the node is still loading the entries: %w", context.DeadlineExceeded)
+			return fmt.Errorf("the node is still loading the entries (%s): %w", cmp.Or(reason, "it gives no reason"), context.DeadlineExceeded)
 		} else if err := ctxtime.Sleep(ctx, loadingPause); err != nil {
 			return err
 		}

@@ -20,6 +20,13 @@ const DefaultCollection = "subledger:0"
 // transactionId is the state that was read, as in Azure.
 const WrittenHeader = "x-synod-written"
 
+// Azure's bodies have no field for the cause of the state Loading. These headers have it, as a quoted string.
+const (
+	LoadingHeader = "x-synod-loading"
+	// MissingHeader names a ledger file that an operator has to put back. Until then, a retry does not help.
+	MissingHeader = "x-synod-missing"
+)
+
 // The limits of a ledger.
 const (
 	ContentsMax     = 1 << 20 // bytes
