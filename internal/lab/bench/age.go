@@ -37,8 +37,8 @@ type AgeCase struct {
 }
 
 // AgeKinds are one node whose writes share signatures, one with a signature for each write, a node of
-// CCF, a managed network, and a node of synod-ledger.
-var AgeKinds = []string{"batches", "lone", "ccf", "managed", "ledger"}
+// CCF, a managed network, a node of synod-ledger, and a managed ledger whose routine jobs are compared between sizes.
+var AgeKinds = []string{"batches", "lone", "ccf", "managed", "ledger", "routine"}
 
 // ageCases returns the services to measure: by default of each kind, ten times larger each time.
 func (s *Suite) ageCases() (cases []AgeCase) {
@@ -46,6 +46,10 @@ func (s *Suite) ageCases() (cases []AgeCase) {
 		return s.Age
 	}
 	last := cmp.Or(s.Transactions, DefaultTransactions)
+	// A comparison needs two sizes, so this kind goes beyond the others.
+	for n := min(DefaultTransactions, last); len(cases) < 2 || n <= last; n *= 10 {
+		cases = append(cases, AgeCase{"routine", n})
+	}
 	for n := min(DefaultTransactions, last); ; n = min(10*n, last) {
 		cases = append(cases, AgeCase{"batches", n})
 		if s.CCFBin != "" {
@@ -61,8 +65,15 @@ func (s *Suite) ageCases() (cases []AgeCase) {
 // row's cost must follow from what has changed, or grow no faster than the ledger.
 func (s *Suite) measureAge(ctx context.Context) error {
 	var errs []error
+	var smallest map[string]cost // the routine jobs of the first such case
 	for _, c := range s.ageCases() {
-		if err := s.aged(ctx, c); err != nil {
+		var err error
+		if c.Kind == "routine" {
+			smallest, err = s.routineJobs(ctx, c.Writes, smallest)
+		} else {
+			err = s.aged(ctx, c)
+		}
+		if err != nil {
 			errs = append(errs, fmt.Errorf("%s=%d: %w", c.Kind, c.Writes, err))
 		}
 		if ctx.Err() != nil {

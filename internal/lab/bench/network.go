@@ -35,7 +35,18 @@ type network struct {
 }
 
 // withNetwork starts a server with an open network, has it measured, and stops it.
-func (s *Suite) withNetwork(ctx context.Context, nodes int, patience time.Duration, measure func(*network) error) (err error) {
+func (s *Suite) withNetwork(ctx context.Context, nodes int, patience time.Duration, measure func(*network) error) error {
+	return s.withServer(ctx, patience, func(m *network) error {
+		err := m.open(ctx, nodes)
+		if err != nil {
+			return err
+		}
+		return measure(m)
+	})
+}
+
+// withServer is withNetwork, but leaves it to measure to create the network.
+func (s *Suite) withServer(ctx context.Context, patience time.Duration, measure func(*network) error) (err error) {
 	m := &network{Suite: s, patience: patience}
 	if m.bin, err = filepath.Abs(s.Bin); err != nil {
 		return err
@@ -53,9 +64,6 @@ func (s *Suite) withNetwork(ctx context.Context, nodes int, patience time.Durati
 		return err
 	}
 	if err := m.powerOn(ctx); err != nil {
-		return err
-	}
-	if err := m.open(ctx, nodes); err != nil {
 		return err
 	}
 	return measure(m)
@@ -204,4 +212,19 @@ func (m *network) vote(ctx context.Context) error {
 		}
 	}
 	return errors.New("no proposal is open")
+}
+
+// retry is pollFor with a fixed pause, for attempts that cost enough to slow the service down.
+func (m *network) retry(ctx context.Context, pause time.Duration, try func(context.Context) error) error {
+	ctx, cancel := context.WithTimeout(ctx, m.patience)
+	defer cancel()
+	for {
+		err := try(ctx)
+		if err == nil {
+			return nil
+		}
+		if stopped := ctxtime.Sleep(ctx, pause); stopped != nil {
+			return errors.Join(stopped, err)
+		}
+	}
 }

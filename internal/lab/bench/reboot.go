@@ -13,7 +13,6 @@ import (
 	"time"
 
 	"synod/client"
-	"synod/internal/base/ctxtime"
 	"synod/internal/store/takeover"
 )
 
@@ -149,21 +148,6 @@ func (r *rebooted) cut(ctx context.Context, what string, sealed bool) error {
 	}
 	r.figure(what, 0, values)
 	return r.follow(ctx, sealed)
-}
-
-// retry is pollFor with a fixed pause, for attempts that cost enough to slow the service down.
-func (r *rebooted) retry(ctx context.Context, pause time.Duration, try func(context.Context) error) error {
-	ctx, cancel := context.WithTimeout(ctx, r.patience)
-	defer cancel()
-	for {
-		err := try(ctx)
-		if err == nil {
-			return nil
-		}
-		if stopped := ctxtime.Sleep(ctx, pause); stopped != nil {
-			return errors.Join(stopped, err)
-		}
-	}
 }
 
 // prepare sets how the network returns, and waits for a new snapshot and for the keeper. It returns the size of the ledger.
