@@ -23,6 +23,7 @@ import (
 	"synod/internal/ledgerapp/entries"
 	"synod/internal/ledgerapp/wire"
 	"synod/internal/member/ask"
+	"synod/internal/node/nodewire"
 	"synod/internal/store/ledger"
 	"synod/internal/store/tables"
 )
@@ -321,5 +322,14 @@ func TestFeedOfGovernanceReadsOnlyItsTransactions(t *testing.T) {
 	got := proposals(s)
 	if len(want) < 3 || len(got) <= len(want) || !slices.Equal(got[:len(want)], want) {
 		t.Errorf("got %d events, want the earlier %d, and those of the recovery", len(got), len(want))
+	}
+
+	var page nodewire.GovernancePage
+	testkit.Must(s.dial(nil).Get(t.Context(), "/node/governance", &page))
+	withProposals := slices.DeleteFunc(page.Transactions, func(tx nodewire.GovernanceTransaction) bool {
+		return !slices.ContainsFunc(tx.Tables, func(table nodewire.GovernanceTable) bool { return string(table.Name) == tables.Proposals })
+	})
+	if !page.Complete || len(withProposals) != len(got) {
+		t.Errorf("the page has %d transactions with proposals, and is complete: %t. Want all %d", len(withProposals), page.Complete, len(got))
 	}
 }

@@ -1,5 +1,5 @@
 // Package decisions keeps the history of networks' proposals: who proposed what, each ballot with its
-// signed message, the outcome, and what changed. It reads this from the ledgers.
+// signed message, the outcome, and what changed. It reads this from a node's list of governance, or else from the ledger files.
 //
 // What it is not: it verifies nothing. Users verify the signed messages, or the ledger itself with
 // package governance of internal/verify.
@@ -14,5 +14,5 @@
 //
 // Goroutines: none of its own. Several goroutines may use a [Store].
 //
-// Reading order: store.go, update.go, entry.go, read.go.
+// Reading order: store.go, from_node.go, update.go, entry.go, read.go.
 package decisions

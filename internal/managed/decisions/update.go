@@ -4,12 +4,11 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	"crypto/sha256"
 	"database/sql"
 	"errors"
 	"fmt"
 	"io/fs"
-	"slices"
-	"strings"
 
 	"synod"
 	"synod/internal/base/sha256hex"
@@ -23,7 +22,7 @@ import (
 // batchMax is how many bytes of governance entries one transaction of the index has.
 const batchMax = 8 << 20
 
-// cursor is the last signature that was read.
+// cursor is the last signed entry that was read.
 type cursor struct {
 	network int64
 	first   synod.SeqNo
@@ -35,8 +34,8 @@ type cursor struct {
 // errReplaced means that the ledger no longer has the last entry that was read.
 var errReplaced = errors.New("the ledger was replaced")
 
-// Update reads what is new in the ledger of a network. service is the certificate of its service.
-func (s *Store) Update(ctx context.Context, key, service string, src backup.Source) error {
+// lock waits for the end of another update of a network.
+func (s *Store) lock(ctx context.Context, key string) (release func(), _ error) {
 	s.mu.Lock()
 	one := s.busy[key]
 	if one == nil {
@@ -46,20 +45,29 @@ func (s *Store) Update(ctx context.Context, key, service string, src backup.Sour
 	s.mu.Unlock()
 	select {
 	case one <- struct{}{}:
-		defer func() { <-one }()
+		return func() { <-one }, nil
 	case <-ctx.Done(): // the other update lasts as long as a node takes to send its files
-		return ctx.Err()
+		return nil, ctx.Err()
 	}
+}
 
+// Update reads what is new in the ledger files of a network. service is the certificate of its service.
+func (s *Store) Update(ctx context.Context, key, service string, src backup.Source) error {
+	release, err := s.lock(ctx, key)
+	if err != nil {
+		return err
+	}
+	defer release()
 	files, err := src.Ledger(ctx, 1)
 	if err != nil || len(files) == 0 {
 		return err
 	}
 	service = sha256hex.Sum([]byte(service))
-	list := service
+	digest := sha256.New()
 	for _, f := range files {
-		list += fmt.Sprintf(" %s %d", f.Name, f.SizeBytes)
+		_, _ = fmt.Fprintln(digest, f.Name, f.SizeBytes) // never fails
 	}
+	list := service + string(digest.Sum(nil))
 	s.mu.Lock()
 	same := s.seen[key] == list
 	s.mu.Unlock()
@@ -173,9 +181,6 @@ func (r *indexer) file(ctx context.Context, f backup.SourceFile, start synod.Seq
 	return nil
 }
 
-// kept are the prefixes of the tables that the index reads.
-var kept = []string{tables.GovPrefix, tables.SynodPrefix + "gov."}
-
 func (r *indexer) entry(e *ledger.Entry) error {
 	if !r.found {
 		digest := e.WriteSetDigest()
@@ -186,7 +191,7 @@ func (r *indexer) entry(e *ledger.Entry) error {
 		return nil
 	}
 	if !e.IsSignature() {
-		if !slices.ContainsFunc(kept, func(prefix string) bool { return bytes.Contains(e.PublicMaps, []byte(prefix)) }) {
+		if !bytes.Contains(e.PublicMaps, []byte(".gov.")) { // a part of each name, and cheaper than decoding
 			return nil
 		}
 		all, err := kv.DecodeDomain(e.PublicMaps, true)
@@ -195,7 +200,7 @@ func (r *indexer) entry(e *ledger.Entry) error {
 		}
 		var maps []kv.MapWrites
 		for _, m := range all {
-			if slices.ContainsFunc(kept, func(prefix string) bool { return strings.HasPrefix(m.Name, prefix) }) {
+			if tables.IsOfGovernance(m.Name) {
 				maps = append(maps, m)
 			}
 		}
@@ -206,8 +211,13 @@ func (r *indexer) entry(e *ledger.Entry) error {
 		return nil
 	}
 	digest := e.WriteSetDigest()
-	r.cursor.id = e.TxID
-	r.cursor.digest = digest[:]
+	return r.reach(e.TxID, digest[:])
+}
+
+// reach adds the waiting entries, and moves the cursor to a signed entry after them.
+func (r *indexer) reach(id synod.TxID, digest []byte) error {
+	r.cursor.id = id
+	r.cursor.digest = digest
 	if len(r.waiting) == 0 {
 		return nil
 	}

@@ -63,7 +63,7 @@ func (f *fixture) check(members, inLedger string) error {
 	f.network.Status.Nodes = []model.NodeStatus{{Role: model.RolePrimary, Health: model.HealthOk, Address: node.Listener.Addr().String()}}
 	w, err := New(f.t.Context(), Options{
 		Store: f.store, Log: slog.New(slog.DiscardHandler), Polling: func(context.Context) []client.Option { return nil },
-		Removals: func(context.Context, model.Network) ([]decisions.Removal, error) {
+		Removals: func(context.Context, model.Network, *client.Client) ([]decisions.Removal, error) {
 			if inLedger == "unreadable" {
 				return nil, errors.New(inLedger)
 			}

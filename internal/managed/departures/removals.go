@@ -68,7 +68,7 @@ func (f *follower) removals(ctx context.Context, n model.Network, accepted, want
 	if len(wanted) == 0 {
 		return found, failed
 	}
-	recorded, err := f.o.Removals(ctx, n)
+	recorded, err := f.o.Removals(ctx, n, f.client)
 	for _, r := range slices.Backward(recorded) {
 		if _, hasNewer := found[r.MemberID]; !hasNewer {
 			found.add(r.MemberID, r.Proposal)

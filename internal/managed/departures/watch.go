@@ -30,7 +30,7 @@ type Options struct {
 	Store    *model.Store
 	Networks func(context.Context, model.Filter) ([]model.Network, error)
 	// Removals returns those in a network's ledger. With an error, it returns those that it knows.
-	Removals func(context.Context, model.Network) ([]decisions.Removal, error)
+	Removals func(context.Context, model.Network, *client.Client) ([]decisions.Removal, error)
 	// Polling returns the options that mark a client's reads as the server's own.
 	Polling func(context.Context) []client.Option
 	Log     *slog.Logger

@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"synod"
+	"synod/client"
+	"synod/internal/managed/backup"
 	"synod/internal/managed/decisions"
 	"synod/internal/managed/model"
 	"synod/internal/member/propdiff"
@@ -65,16 +67,22 @@ func (p *Portal) indexed(r *http.Request) (n model.Network, behind bool, err err
 	}
 	ctx, cancel := context.WithTimeout(r.Context(), indexWait)
 	defer cancel()
-	src, err := p.c.Ledger(ctx, n)
-	if err == nil {
-		err = p.c.Decisions.Update(ctx, n.Instance(), n.Status.ServiceCertificate, src)
-	}
+	node, _ := p.dialPrimary(ctx, n) // without a node, the files are read
+	err = p.c.Decisions.Refresh(ctx, n.Instance(), n.Status.ServiceCertificate, node, func() (backup.Source, error) { return p.c.Ledger(ctx, n) })
 	if err != nil && r.Context().Err() == nil {
 		// What was read before is still true, such as of a paused network.
 		p.c.Logger.DebugContext(ctx, "cannot read the newest proposals of a network", "network", n.ID.Name, "error", err)
 		return n, true, nil
 	}
 	return n, false, err
+}
+
+func (p *Portal) dialPrimary(ctx context.Context, n model.Network) (*client.Client, error) {
+	address, err := addressOf(n, "primary")
+	if err != nil {
+		return nil, err
+	}
+	return p.dial(ctx, n, address)
 }
 
 func (p *Portal) liveProposals(ctx context.Context, n model.Network) ([]decisions.Proposal, error) {

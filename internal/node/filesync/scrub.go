@@ -26,6 +26,8 @@ const (
 	// scrubRate limits the reads, in bytes per second. A file counts as at least scrubFileMin bytes.
 	scrubRate    = 16 << 20
 	scrubFileMin = 32 << 10
+	// scrubStep is the number of bytes after which the scrubber pauses.
+	scrubStep = 1 << 20
 	// scrubMeanRate sets the pause between two passes over the whole ledger, in bytes per second. The
 	// pause is between scrubPauseMin and scrubPauseMax.
 	scrubMeanRate = 256 << 10
@@ -131,6 +133,8 @@ func (s *Scrubber) lookForRepairs(ctx context.Context) {
 	}
 }
 
+func readTime(bytes int) time.Duration { return time.Duration(bytes) * (time.Second / scrubRate) }
+
 func meanReadTime(bytes int64) time.Duration { return time.Duration(bytes/scrubMeanRate) * time.Second }
 
 // continuePass verifies the next files, if a pass is due. It returns after a few ticks, so that
@@ -168,7 +172,15 @@ func (s *Scrubber) continuePass(ctx context.Context) {
 // verify verifies the file with an entry, and records the result. A missing file counts only if it is
 // needed. ok is false if there is no result.
 func (s *Scrubber) verify(ctx context.Context, seqno synod.SeqNo, needed bool) (file ledger.Inspected, ok bool) {
-	file, err := s.History.VerifyFile(ctx, seqno)
+	// A file can have 128 MiB. Read at once, it would take a core from the first requests after a start.
+	unpaced := 0
+	file, err := s.History.VerifyFile(ctx, seqno, func(bytes int) {
+		unpaced += bytes
+		if unpaced >= scrubStep {
+			_ = ctxtime.Sleep(ctx, readTime(unpaced))
+			unpaced = 0
+		}
+	})
 	s.Pauses.Record(ctx, "scrubbing", err)
 	switch {
 	case ctx.Err() != nil:
@@ -185,7 +197,7 @@ func (s *Scrubber) verify(ctx context.Context, seqno synod.SeqNo, needed bool) (
 	case needed || !errors.Is(err, fs.ErrNotExist):
 		s.report(ctx, file, err)
 	}
-	_ = ctxtime.Sleep(ctx, time.Duration(max(file.Bytes, scrubFileMin))*(time.Second/scrubRate))
+	_ = ctxtime.Sleep(ctx, readTime(max(unpaced, scrubFileMin)))
 	return file, true
 }
 

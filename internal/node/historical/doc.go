@@ -28,5 +28,5 @@
 //
 // Reading order: history.go, request.go, fetch.go, signature.go, signature_cache.go, confirm.go, proven.go, secret.go,
 // state.go, proof.go, later.go, service.go, root.go, ballots.go; file_error.go; for_indexes.go, scan.go, follow.go and prepare.go for indexes;
-// at.go, checkpoint.go, changes.go, listed.go, feed_memory.go, cover.go; verify_file.go for the scrubber.
+// at.go, checkpoint.go, changes.go, listed.go, governance.go, feed_memory.go, cover.go; verify_file.go for the scrubber.
 package historical

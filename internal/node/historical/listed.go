@@ -10,7 +10,7 @@ import (
 
 // List is the list of the transactions of governance. It returns some of the committed transactions from..to that have
 // written one of the maps, in ascending order. It has left out none up to upTo, which is at least from unless there is
-// an error. [tables.IsListed] says which maps it knows.
+// an error. [tables.IsListed] says which maps it knows. tables.GovPrefix stands for all tables of governance.
 type List func(ctx context.Context, maps []string, from, to synod.SeqNo) (found []synod.SeqNo, upTo synod.SeqNo, err error)
 
 // UseList lets feeds of listed maps skip all other transactions.

@@ -24,8 +24,8 @@ func (h *History) Suspect(seqno synod.SeqNo) {
 // The tree in a signature has the leaves of the entries before it, back to the previous signature. So
 // the signatures form a chain, which ends in the node's memory. VerifyFile checks one file's part of that
 // chain. It does not blame this file if another one cannot be read. So its success is a diagnosis, and no
-// reason to trust an entry.
-func (h *History) VerifyFile(ctx context.Context, seqno synod.SeqNo) (ledger.Inspected, error) {
+// reason to trust an entry. It calls pace with the size of each entry.
+func (h *History) VerifyFile(ctx context.Context, seqno synod.SeqNo, pace func(bytes int)) (ledger.Inspected, error) {
 	return h.cfg.Files.Inspect(seqno, h.cfg.Committed(), func(next func() (*ledger.Entry, error)) error {
 		var leaves check.Leaves
 		var signature *ledger.Entry
@@ -43,6 +43,7 @@ func (h *History) VerifyFile(ctx context.Context, seqno synod.SeqNo) (ledger.Ins
 			if e.IsSignature() {
 				signature = e
 			}
+			pace(len(e.Raw))
 		}
 		return ctx.Err()
 	})

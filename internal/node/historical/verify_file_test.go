@@ -44,19 +44,19 @@ func TestVerifyFileFindsEachChangedByte(t *testing.T) {
 	defer func() { _ = f.Close() }()
 	for at, b := range content {
 		testkit.Must(f.WriteAt([]byte{b ^ 2}, int64(at)))
-		if file, err := p.VerifyFile(t.Context(), 61); err == nil || file.Path != path {
+		if file, err := p.VerifyFile(t.Context(), 61, func(int) {}); err == nil || file.Path != path {
 			t.Errorf("byte %d: got %+v, %v; want an error for %s", at, file, err, path)
 		}
 		if at%200 == 0 {
 			for _, name := range p.cfg.Files.CommittedChunks() {
-				if _, err := p.VerifyFile(t.Context(), name.Start); err != nil && name.Start != 60 {
+				if _, err := p.VerifyFile(t.Context(), name.Start, func(int) {}); err != nil && name.Start != 60 {
 					t.Errorf("byte %d: got %v for the sound file %s", at, err, name)
 				}
 			}
 		}
 		testkit.Must(f.WriteAt([]byte{b}, int64(at)))
 	}
-	if _, err := p.VerifyFile(t.Context(), 60); err != nil {
+	if _, err := p.VerifyFile(t.Context(), 60, func(int) {}); err != nil {
 		t.Errorf("got %v for the restored file", err)
 	}
 }

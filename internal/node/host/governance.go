@@ -27,7 +27,12 @@ func (h *Host) ListGovernance() {
 		Name:    "transactions of governance",
 		Version: "governance 1",
 		Reads:   tables.IsListed,
-		Terms:   func(_ synod.TxID, w kv.MapWrites, add func([]byte)) { add([]byte(w.Name)) },
+		Terms: func(_ synod.TxID, w kv.MapWrites, add func([]byte)) {
+			add([]byte(w.Name))
+			if tables.IsOfGovernance(w.Name) {
+				add([]byte(tables.GovPrefix))
+			}
+		},
 	}, 0)
 	h.Past.UseList(func(ctx context.Context, maps []string, from, to synod.SeqNo) ([]synod.SeqNo, synod.SeqNo, error) {
 		q := indexing.Query{Range: segment.Range{From: from, To: to}, Limit: listedPage, Patience: listPatience}

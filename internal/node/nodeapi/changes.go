@@ -5,6 +5,7 @@ import (
 
 	"synod"
 	"synod/app"
+	"synod/internal/node/nodewire"
 	"synod/internal/store/tables"
 )
 
@@ -17,6 +18,20 @@ func (n *API) changeRoutes(a *app.App) {
 		description: "Maps of an application need a member's certificate.",
 		query:       []parameter{{"maps", "names of maps, separated by commas; required"}},
 	}).Historical()
+	get(a, "/governance", n.governance, text{
+		summary:     "Page of the committed writes to all tables of governance",
+		description: "Its cost does not depend on the transactions of applications. Status 503 while the node is busy, is being recovered, or lacks a ledger file.",
+		query:       []parameter{{"after", "seqno after which the page begins"}},
+	}).NoTx().Hide()
+}
+
+func (n *API) governance(c *app.Context) (*nodewire.GovernancePage, error) {
+	after, err := sizeIn(c, "after")
+	if err != nil {
+		return nil, err
+	}
+	page, err := n.History.Governance(c.Context(), after)
+	return page, notYet(c, err)
 }
 
 // changes is a feed of the committed writes to public maps. Everybody can follow the

@@ -89,3 +89,8 @@ func IsListed(name string) bool {
 // signature shows at once that the feed has reached the end, which a node of release 0.5.0 says only after ten seconds.
 // In a longer ledger, that would cost a pass over all transactions.
 const ShortHistory = 20_000
+
+// IsOfGovernance reports whether a map is a public table that members govern.
+func IsOfGovernance(name string) bool {
+	return strings.HasPrefix(name, GovPrefix) || strings.HasPrefix(name, SynodPrefix+"gov.")
+}

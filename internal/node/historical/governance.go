@@ -1,0 +1,79 @@
+package historical
+
+import (
+	"context"
+	"fmt"
+
+	"synod"
+	"synod/app"
+	"synod/internal/node/nodewire"
+	"synod/internal/store/kv"
+	"synod/internal/store/tables"
+)
+
+// governancePageMax is the size of the writes after which a page ends, in bytes.
+const governancePageMax = 4 << 20
+
+// Governance returns a page of the list of governance. Unlike a feed, it has all tables of governance, also those that only a
+// constitution knows. The error wraps app.ErrNotYet if the node is busy, is being recovered, or lacks a file.
+func (h *History) Governance(ctx context.Context, after synod.SeqNo) (*nodewire.GovernancePage, error) {
+	list := h.listFor(nil)
+	if list == nil {
+		return nil, fmt.Errorf("%w: the service is being recovered", app.ErrNotYet)
+	}
+	// Anybody may ask, so a page counts as a feed that is far behind.
+	if !h.feeds.enter("", true) {
+		return nil, fmt.Errorf("%w: %w", app.ErrNotYet, app.ErrTooManyFeeds)
+	}
+	defer h.feeds.leave("", true)
+	page := &nodewire.GovernancePage{Transactions: []nodewire.GovernanceTransaction{}, Complete: true}
+	committed := h.cfg.Committed().SeqNo
+	if after > committed {
+		return page, nil
+	}
+	var err error
+	page.After, err = h.placeOf(after)
+	if err != nil || after == committed {
+		return page, err
+	}
+	found, upTo, err := list(ctx, []string{tables.GovPrefix}, after+1, committed)
+	if err != nil {
+		return nil, err
+	}
+	size := 0
+	for _, seqno := range found {
+		if size > governancePageMax {
+			upTo = seqno - 1
+			break
+		}
+		tx := nodewire.GovernanceTransaction{TxID: h.upTo(seqno)}
+		_, err = h.Scan(seqno, seqno, false, tables.IsOfGovernance, func(_ synod.TxID, m kv.MapWrites) {
+			table := nodewire.GovernanceTable{Name: []byte(m.Name), Deleted: m.Removes}
+			for _, w := range m.Writes {
+				table.Written = append(table.Written, nodewire.GovernanceRow{Key: w.Key, Value: w.Value})
+				size += len(w.Key) + len(w.Value)
+			}
+			tx.Tables = append(tx.Tables, table)
+		})
+		if err != nil {
+			return nil, err
+		}
+		page.Transactions = append(page.Transactions, tx)
+	}
+	page.Complete = upTo == committed
+	page.UpTo, err = h.placeOf(upTo)
+	return page, err
+}
+
+// placeOf returns nil for 0.
+func (h *History) placeOf(seqno synod.SeqNo) (*nodewire.LedgerPlace, error) {
+	if seqno == 0 {
+		return nil, nil //nolint:nilnil // the beginning of the ledger has no entry
+	}
+	entries, err := h.entries(seqno, seqno)
+	if err != nil {
+		return nil, h.explain(err)
+	}
+	digest := entries[0].WriteSetDigest()
+	return &nodewire.LedgerPlace{TxID: entries[0].TxID, WriteSetDigest: digest[:]}, nil
+}
