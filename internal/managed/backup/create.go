@@ -68,8 +68,9 @@ func Create(ctx context.Context, st Store, name string, src Source, about About,
 	} else {
 		c.Stamps = "" // a file has changed since inspect: the next backup reads all
 	}
+	copyBytes := m.SizeBytes() - shared.SizeBytes()
 	err = inScratch(scratch, func(dir string) error {
-		return outlast(ctx, m.SizeBytes()-shared.SizeBytes(), func() error { return c.verify(ctx, st, dir, about.Verification) })
+		return outlast(ctx, copyBytes, func() error { return c.verify(ctx, st, dir, about, copyBytes) })
 	})
 	if err != nil {
 		return nil, fmt.Errorf("cannot verify the new backup: %w", err)
@@ -206,22 +207,25 @@ func (b *Base) unverified(ctx context.Context, st Store) ([]File, error) {
 
 // verify verifies the backup from the checkpoint on, as the store has it. The digests in the manifest bind
 // the earlier files to the checkpoint.
-func (c *Created) verify(ctx context.Context, st Store, dir string, o Options) error {
+func (c *Created) verify(ctx context.Context, st Store, dir string, about About, copyBytes int64) error {
 	m := c.Manifest
 	files, err := c.unverified(ctx, st)
 	if err != nil {
 		return err
 	}
-	c.Check, err = m.verifyIn(ctx, st, dir, files, &c.Progress, o)
+	done := c.Progress // a further attempt must find that of the base
+	files, o := done.resume(files, about, copyBytes)
+	c.Check, err = m.verifyIn(ctx, st, dir, files, &done, o)
 	if errors.Is(err, errSnapshot) {
 		// A node's bad snapshot must not prevent the backup of its ledger, which has all data.
 		c.BadSnapshot = reasonOf(m.Name, err)
 		m.Files = slices.DeleteFunc(slices.Clone(m.Files), isSnapshot)
-		c.Check, err = m.verifyIn(ctx, st, dir, files, &c.Progress, o)
+		c.Check, err = m.verifyIn(ctx, st, dir, files, &done, o)
 	}
 	if err != nil {
 		return err
 	}
+	c.Progress = done
 	m.NoRecoveryShares = c.Check.noRecoveryShares()
 	return nil
 }

@@ -8,7 +8,9 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
+	"hash"
 	"io"
+	"iter"
 	"net"
 	"net/http"
 	"net/url"
@@ -16,7 +18,6 @@ import (
 	"strings"
 	"time"
 
-	"synod/internal/base/ctxtime"
 	"synod/internal/base/progress"
 	"synod/internal/base/redact"
 	"synod/internal/crypto/identity"
@@ -62,6 +63,7 @@ type Nodes struct {
 	o     NodesOptions
 	web   *http.Client
 	stall time.Duration // nodeStallMax, or shorter in tests
+	known known
 }
 
 // NewNodes returns a Nodes. It does not open a connection yet.
@@ -155,22 +157,33 @@ func (s *Nodes) Snapshot(ctx context.Context) (found *SourceFile, err error) {
 }
 
 func (s *Nodes) file(base, name string, size int64) SourceFile {
-	digest := func(ctx context.Context) (string, error) { return s.digest(ctx, base+name, size) }
-	return SourceFile{Name: name, SizeBytes: size, digest: digest, open: func(ctx context.Context, received io.Writer) (*os.File, error) {
-		f, err := os.CreateTemp(s.o.Scratch, "node-file-")
+	f := SourceFile{Name: name, SizeBytes: size}
+	f.digest = func(ctx context.Context) (string, error) { return s.digest(ctx, base+name, size) }
+	f.fetch = func(ctx context.Context, received io.Writer) (*os.File, string, error) {
+		to, err := os.CreateTemp(s.o.Scratch, "node-file-")
 		if err != nil {
-			return nil, err
+			return nil, "", err
 		}
+		t := &transfer{nodes: s, path: base + name, size: size, to: to, received: received, hash: sha256.New()}
 		// Without a name, the copy disappears with this process at the latest.
-		err = os.Remove(f.Name())
+		err = os.Remove(to.Name())
 		if err == nil {
-			err = (&transfer{nodes: s, path: base + name, size: size, to: f, received: received}).run(ctx)
+			err = t.run(ctx)
 		}
 		if err != nil {
-			return nil, errors.Join(fmt.Errorf("fetch %s: %w", name, err), f.Close())
+			return nil, "", errors.Join(fmt.Errorf("fetch %s: %w", name, err), to.Close())
 		}
-		return f, nil
-	}}
+		return to, hex.EncodeToString(t.hash.Sum(nil)), nil
+	}
+	f.open = func(ctx context.Context, received io.Writer) (*os.File, error) {
+		file, _, err := f.fetch(ctx, received)
+		return file, err
+	}
+	f.excerpt = func(ctx context.Context, x ledger.Excerpt) iter.Seq2[ledger.Placed, error] {
+		n, _ := ledger.ParseName(name)
+		return x.Read(remoteFile{ctx, s, base + name, size}, size, n.Start)
+	}
+	return f
 }
 
 // responseMax returns the time in which a node must begin to send a file of a size.
@@ -206,8 +219,9 @@ type transfer struct {
 	size     int64
 	to       *os.File
 	received io.Writer
-	at       int64  // bytes copied
-	digest   string // of the whole file, as the first node has sent it
+	at       int64     // bytes copied
+	hash     hash.Hash // of these
+	digest   string    // of the whole file, as the first node has sent it
 }
 
 // run copies the file. After an error it continues with the next node. It gives up after triesMax
@@ -234,6 +248,9 @@ func (t *transfer) run(ctx context.Context) error {
 
 // from copies the missing part of the file from one node, and checks the digest of the whole.
 func (t *transfer) from(ctx context.Context, address string) error {
+	if t.at == 0 {
+		t.hash.Reset()
+	}
 	get := func(ctx context.Context, at int64) (*http.Response, error) {
 		header := http.Header{"Want-Repr-Digest": {"sha-256=10"}}
 		if at > 0 {
@@ -250,8 +267,11 @@ func (t *transfer) from(ctx context.Context, address string) error {
 		Wait: responseMax(t.size), Stall: t.nodes.stall,
 	}, t.at)
 	defer func() { _ = file.Close() }()
-	n, err := io.Copy(io.MultiWriter(io.NewOffsetWriter(t.to, t.at), t.received), file)
+	n, err := io.Copy(io.MultiWriter(io.NewOffsetWriter(t.to, t.at), t.hash, t.received), file)
 	t.at += n
+	if errors.As(err, new(*os.PathError)) { // the copy may have bytes that the hash lacks
+		t.at = 0
+	}
 	t.digest = file.Version
 	if errors.As(err, new(download.MismatchError)) {
 		t.at, t.digest = 0, "" // the part may come from a damaged file
@@ -260,12 +280,7 @@ func (t *transfer) from(ctx context.Context, address string) error {
 	if err != nil {
 		return err
 	}
-	h := sha256.New()
-	_, err = io.Copy(h, ctxtime.Reader(ctx, io.NewSectionReader(t.to, 0, t.size)))
-	if err != nil {
-		return err
-	}
-	if got := "sha-256=:" + base64.StdEncoding.EncodeToString(h.Sum(nil)) + ":"; got != file.Version {
+	if got := "sha-256=:" + base64.StdEncoding.EncodeToString(t.hash.Sum(nil)) + ":"; got != file.Version {
 		t.at, t.digest = 0, ""
 		return fmt.Errorf("the digest is %s; the node announced %.100q", got, file.Version)
 	}

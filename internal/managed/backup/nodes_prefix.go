@@ -1,8 +1,10 @@
 package backup
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"iter"
 	"net/http"
 	"path"
 
@@ -11,7 +13,9 @@ import (
 	"synod/internal/store/ledger"
 )
 
-// WithPrefix returns a source that also has the committed prefix: the committed entries of the ledger
+const prefixPath = "/node/ledger_chunk/committed_prefix/"
+
+// WithPrefix returns a source like Polled that also has the committed prefix: the committed entries of the ledger
 // file that the nodes are still writing. It has the name of that file, ledger_<start>, and grows from one
 // list to the next. Nodes of earlier releases provide none.
 func (s *Nodes) WithPrefix() Source { return prefixed{s} }
@@ -20,15 +24,11 @@ type prefixed struct{ *Nodes }
 
 // Ledger implements Source.
 func (s prefixed) Ledger(ctx context.Context, from synod.SeqNo) ([]SourceFile, error) {
-	files, err := s.Nodes.Ledger(ctx, from)
+	files, err := s.Polled().Ledger(ctx, from)
 	if err != nil {
 		return nil, err
 	}
-	next := max(from, 1)
-	if len(files) > 0 {
-		last, _ := committedChunk(files[len(files)-1].Name)
-		next = last.End + 1
-	}
+	next := after(files, max(from, 1))
 	err = s.each(ctx, func(address string, _ bool) (bool, error) {
 		found, err := s.prefix(ctx, address, next)
 		files = append(files, found...)
@@ -54,12 +54,69 @@ func (s prefixed) prefix(ctx context.Context, address string, start synod.SeqNo)
 	if !ok || name.Start != start {
 		return nil, nil // if the file has just been completed, the next list has it
 	}
-	f, err := s.prefixOf(ctx, address, name)
-	if f == nil {
+	size, err := s.prefixSize(ctx, address, name)
+	if size == 0 {
 		return nil, err
 	}
+	f := s.file(prefixPath, name.String(), size)
 	f.Name = ledger.Name{Start: start}.String()
-	return []SourceFile{*f}, nil
+	f.excerpt = func(ctx context.Context, x ledger.Excerpt) iter.Seq2[ledger.Placed, error] {
+		return s.prefixExcerpt(ctx, name, size, x)
+	}
+	return []SourceFile{f}, nil
+}
+
+// A node reads all of a prefix for its digest, even for a request of one byte. So the next two functions never name the
+// whole open file if a piece of it is enough.
+
+// The sizes of a ledger file's header, and of an element of its positions table, in bytes.
+const headerBytes, positionBytes = 8, 4
+
+// prefixSize returns the size of a prefix, or 0 if the node at an address cannot send it.
+func (s prefixed) prefixSize(ctx context.Context, address string, name ledger.PrefixName) (int64, error) {
+	k := &s.known
+	k.mu.Lock()
+	earlier, size := k.prefix, k.prefixBytes
+	k.mu.Unlock()
+	if earlier == name {
+		return size, nil
+	}
+	added := ledger.PrefixName{Start: earlier.End + 1, End: name.End}
+	if earlier.Start != name.Start || earlier.End > name.End {
+		added, size = name, headerBytes
+	}
+	piece, err := s.prefixOf(ctx, address, added)
+	if piece == nil {
+		return 0, err
+	}
+	size += piece.SizeBytes - headerBytes
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	k.prefix, k.prefixBytes = name, size
+	return size, nil
+}
+
+// prefixExcerpt reads some entries of a prefix of size bytes, from the piece that begins with the first of them.
+func (s prefixed) prefixExcerpt(ctx context.Context, name ledger.PrefixName, size int64, x ledger.Excerpt) iter.Seq2[ledger.Placed, error] {
+	return func(yield func(ledger.Placed, error) bool) {
+		first, last := x.Range(name.Start, name.End)
+		if last < first {
+			return
+		}
+		piece, err := s.piece(ctx, first, name.End)
+		if piece == nil {
+			yield(ledger.Placed{}, cmp.Or(err, fmt.Errorf("no node can send the entries %d to %d", first, name.End)))
+			return
+		}
+		r := remoteFile{ctx, s.Nodes, prefixPath + ledger.PrefixName{Start: first, End: name.End}.String(), piece.SizeBytes}
+		skipped := size - piece.SizeBytes - positionBytes*int64(first-name.Start) //nolint:gosec // only shown
+		for e, err := range x.Read(r, r.size, first) {
+			e.Offset += skipped
+			if !yield(e, err) {
+				return
+			}
+		}
+	}
 }
 
 // piece implements pieceSource.
@@ -79,8 +136,7 @@ func (s *Nodes) piece(ctx context.Context, start, end synod.SeqNo) (found *Sourc
 
 // prefixOf returns a committed prefix, or nil if the node at an address cannot send it.
 func (s *Nodes) prefixOf(ctx context.Context, address string, name ledger.PrefixName) (*SourceFile, error) {
-	const base = "/node/ledger_chunk/committed_prefix/"
-	head, err := s.get(ctx, http.MethodHead, address, base+name.String(), nil)
+	head, err := s.get(ctx, http.MethodHead, address, prefixPath+name.String(), nil)
 	if err != nil {
 		return nil, err
 	}
@@ -91,5 +147,5 @@ func (s *Nodes) prefixOf(ctx context.Context, address string, name ledger.Prefix
 	if head.StatusCode != http.StatusOK || head.ContentLength <= 0 || head.ContentLength > nodeChunkMax {
 		return nil, fmt.Errorf("%s: status %d, %d bytes", name, head.StatusCode, head.ContentLength)
 	}
-	return new(s.file(base, name.String(), head.ContentLength)), nil
+	return new(s.file(prefixPath, name.String(), head.ContentLength)), nil
 }

@@ -95,7 +95,6 @@ func scanEntries(r io.ReaderAt, size int64, start synod.SeqNo, wanted ledger.Nam
 
 // writeChunk writes a complete ledger file. It calls entries twice, because the file begins with their size.
 func writeChunk(to io.Writer, entries func(do func(raw []byte) error) error) error {
-	const headerBytes = 8
 	var positions []byte
 	end := uint64(headerBytes)
 	err := entries(func(raw []byte) error {

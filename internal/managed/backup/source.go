@@ -6,6 +6,7 @@ import (
 	"errors"
 	"io"
 	"io/fs"
+	"iter"
 	"os"
 	"path/filepath"
 	"slices"
@@ -29,7 +30,11 @@ type SourceFile struct {
 	Name      string // without a directory
 	SizeBytes int64
 	open      func(ctx context.Context, received io.Writer) (*os.File, error) // received gets what a node sends
-	digest    func(ctx context.Context) (string, error)                       // SHA-256 in hex, as a node announces it; nil for a file on this machine
+
+	// These are nil for a file on this machine. A digest is a SHA-256 in hex.
+	digest  func(ctx context.Context) (string, error)                               // as a node announces it
+	fetch   func(ctx context.Context, received io.Writer) (*os.File, string, error) // open, with the digest of the copy
+	excerpt func(ctx context.Context, x ledger.Excerpt) iter.Seq2[ledger.Placed, error]
 }
 
 // Open opens the file for reading. The caller closes it. The file of a running node is first copied

@@ -42,6 +42,10 @@ type Options struct {
 	// made during a recovery, the manifest already names the next service.
 	ForRestore bool
 
+	// save and saveEvery are Save and SaveEvery of ledgercheck.Options.
+	save      func(*ledgercheck.Checkpoint) error
+	saveEvery int64
+
 	// opaqueSnapshots is for the tests of storage, which have no key to sign snapshots of each size.
 	opaqueSnapshots bool
 }
@@ -92,7 +96,7 @@ func (m *Manifest) verifyIn(ctx context.Context, st Store, dir string, files []F
 		if !isSnapshot(f) || f == done.Snapshot || o.opaqueSnapshots {
 			continue
 		}
-		proved, err := m.verifySnapshot(ctx, st, dir, f, found.Services)
+		proved, err := m.verifySnapshot(ctx, st, dir, files, f, found.Services)
 		switch {
 		case err != nil:
 			return nil, err
@@ -123,7 +127,8 @@ func (m *Manifest) verifyLedger(ctx context.Context, st Store, dir string, files
 	if err := m.download(ctx, st, files, dir); err != nil {
 		return nil, err
 	}
-	report, err := verify(ctx, ledgercheck.Options{From: from, Contains: o.Contains, Sparse: o.Sparse}, filepath.Join(dir, ledgerDir))
+	options := ledgercheck.Options{From: from, Contains: o.Contains, Sparse: o.Sparse, Save: o.save, SaveEvery: o.saveEvery}
+	report, err := verify(ctx, options, filepath.Join(dir, ledgerDir))
 	switch {
 	case err == nil, isLocalFault(ctx, err):
 		return report, err

@@ -21,14 +21,17 @@ var errSnapshot = errors.New("is no valid snapshot of this ledger")
 
 // verifySnapshot verifies a snapshot against the backup's ledger, which is verified and has these services. proved is
 // false if the ledger lacks the transaction that records the snapshot. That is no damage: the transaction may be in a
-// file that was not complete yet, or a recovery may have dropped it.
-func (m *Manifest) verifySnapshot(ctx context.Context, st Store, dir string, f File, services []check.Service) (proved bool, err error) {
+// file that was not complete yet, or a recovery may have dropped it. dir already has the files copied.
+func (m *Manifest) verifySnapshot(ctx context.Context, st Store, dir string, copied []File, f File, services []check.Service) (proved bool, err error) {
 	name, _ := ledger.ParseSnapshotName(path.Base(f.Path))
-	entries, err := m.readEntries(ctx, st, dir, name.SeqNo, name.Evidence)
+	entries, err := m.readEntries(ctx, st, dir, copied, name.SeqNo, name.Evidence)
 	if err != nil {
 		return false, err
 	}
-	if err := m.download(ctx, st, []File{f}, dir); err != nil {
+	if !slices.Contains(copied, f) {
+		err = m.download(ctx, st, []File{f}, dir)
+	}
+	if err != nil {
 		return false, err
 	}
 	trust := snapshot.Trust{Name: name}
@@ -73,8 +76,9 @@ func matchSnapshot(ctx context.Context, dir string, f File, trust snapshot.Trust
 	return err == nil, err
 }
 
-// readEntries returns those of the wanted entries that the backup has. It copies their files to dir if necessary.
-func (m *Manifest) readEntries(ctx context.Context, st Store, dir string, wanted ...synod.SeqNo) (map[synod.SeqNo]*ledger.Entry, error) {
+// readEntries returns those of the wanted entries that the backup has. It copies their files to dir, unless
+// they are among those copied.
+func (m *Manifest) readEntries(ctx context.Context, st Store, dir string, copied []File, wanted ...synod.SeqNo) (map[synod.SeqNo]*ledger.Entry, error) {
 	files, _, err := m.contents(ctx, st, slices.Min(wanted))
 	if err != nil {
 		return nil, err
@@ -86,18 +90,33 @@ func (m *Manifest) readEntries(ctx context.Context, st Store, dir string, wanted
 			if !ok || seqno < n.Start || seqno > n.End {
 				continue
 			}
-			if err := m.download(ctx, st, []File{f}, dir); err != nil {
+			if !slices.Contains(copied, f) {
+				err = m.download(ctx, st, []File{f}, dir)
+				copied = append(slices.Clip(copied), f)
+			}
+			if err != nil {
 				return nil, err
 			}
-			eachEntry(filepath.Join(dir, f.Path), n.Start, progress.Begin(ctx, "finding the snapshot's evidence", f.SizeBytes), func(e *ledger.Entry) {
-				if e.TxID.SeqNo == seqno {
-					found[seqno] = e
-				}
-			})
+			found[seqno] = entryIn(ctx, filepath.Join(dir, f.Path), seqno)
 			if found[seqno] == nil {
 				return nil, fmt.Errorf("cannot read entry %d from the copy of %s: check the disk of %s", seqno, f.Path, dir)
 			}
 		}
 	}
 	return found, nil
+}
+
+// entryIn returns an entry of a ledger file, or nil if it cannot be read.
+func entryIn(ctx context.Context, file string, seqno synod.SeqNo) *ledger.Entry {
+	info, err := os.Stat(file)
+	if err != nil {
+		return nil
+	}
+	f := fileAt(file, info)
+	for e, err := range f.Excerpt(ctx, ledger.Excerpt{Before: seqno + 1, Count: 1}) {
+		if err == nil && e.TxID.SeqNo == seqno {
+			return e.Entry
+		}
+	}
+	return nil
 }

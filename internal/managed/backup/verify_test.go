@@ -180,7 +180,7 @@ func TestSnapshotMustMatchBothEntriesOfTheLedger(t *testing.T) {
 	b, dir := newReleased(t, "0.3.0"), t.TempDir()
 	_, err := Fetch(t.Context(), b.st, b.Name, dir, b.keys)
 	b.must(err)
-	entries, err := b.readEntries(t.Context(), b.st, dir, 27, 28, 29)
+	entries, err := b.readEntries(t.Context(), b.st, dir, nil, 27, 28, 29)
 	b.must(err)
 	f, _ := b.snapshot()
 	trust := snapshot.Trust{Service: []byte(b.Service)}

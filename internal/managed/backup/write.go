@@ -10,6 +10,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"os"
 	"slices"
 	"time"
 
@@ -47,6 +48,9 @@ type About struct {
 	Series string
 	// Verification says how Create verifies the new backup.
 	Verification Options
+	// SaveUnfinished gets the progress of that verification, and Unfinished is the last that it got. Both may be nil.
+	SaveUnfinished func(*Unfinished)
+	Unfinished     *Unfinished
 }
 
 // ErrNothing means that a network has no committed ledger file yet, and no piece of one.
@@ -236,24 +240,35 @@ func (c *copier) put(ctx context.Context, key string, file item) (sum string, er
 		trips.ended(tripsPerFile)
 		return sum, nil
 	}
-	f, err := file.open(ctx, trips)
+	f, sum, err := file.openWithDigest(ctx, trips)
 	if err != nil {
 		return "", err
 	}
 	defer f.Close()
 	trips.ended(1)
-	sent := sha256.New()
-	_, err = io.Copy(sent, ctxtime.Reader(ctx, io.NewSectionReader(f, 0, file.SizeBytes)))
-	if err != nil {
-		return "", err
-	}
-	sum = hex.EncodeToString(sent.Sum(nil))
 	err = c.store(ctx, key, f, File{Path: file.path, SizeBytes: file.SizeBytes, SHA256: sum}, trips)
 	if err != nil {
 		return "", err
 	}
 	trips.ended(tripsPerFile)
 	return sum, nil
+}
+
+// openWithDigest opens a file, and returns its SHA-256 in hex.
+func (f *SourceFile) openWithDigest(ctx context.Context, received io.Writer) (*os.File, string, error) {
+	if f.fetch != nil {
+		return f.fetch(ctx, received)
+	}
+	file, err := f.open(ctx, received)
+	if err != nil {
+		return nil, "", err
+	}
+	h := sha256.New()
+	_, err = io.Copy(h, ctxtime.Reader(ctx, io.NewSectionReader(file, 0, f.SizeBytes)))
+	if err != nil {
+		return nil, "", errors.Join(err, file.Close())
+	}
+	return file, hex.EncodeToString(h.Sum(nil)), nil
 }
 
 // putChecked stores r, which has the size and digest of want, and reads it back. moved gets the bytes

@@ -18,6 +18,7 @@ import (
 	"synod"
 	"synod/internal/lab/testkit"
 	"synod/internal/managed/backup"
+	"synod/internal/managed/follow"
 	"synod/internal/store/kv"
 	"synod/internal/store/ledger"
 	"synod/internal/verify/ledgercheck"
@@ -159,7 +160,7 @@ func addWrites(t testing.TB, x *Index, writes []kv.MapWrites) {
 }
 
 func addFile(t testing.TB, x *Index, file []byte) error {
-	return x.add(t.Context(), &batch{}, bytes.NewReader(file), int64(len(file)), x.last.SeqNo+1)
+	return x.add(t.Context(), &batch{}, follow.EntriesInPlace(bytes.NewReader(file), int64(len(file)), x.last.SeqNo+1, x.next()))
 }
 
 // fileOf returns an incomplete ledger file with an entry for each element.
@@ -345,5 +346,25 @@ func TestLongNameOfATableIsNotStoredWithEachWrite(t *testing.T) {
 		if names[i] != m.Name || len(rows) != RowsMax || more || later != rows[0].TxID.SeqNo {
 			t.Errorf("table %d: got a name of %d bytes, %d rows, more: %t, and a change at %d", i, len(names[i]), len(rows), more, later)
 		}
+	}
+}
+
+func TestCompletedFileIsReadOnlyFromWhereTheTailHasEnded(t *testing.T) {
+	x, files := newIndex(t)
+	f := testkit.Must(files[0].Open(t.Context()))
+	content := testkit.Must(os.ReadFile(f.Name()))
+	testkit.NoError(t, f.Close())
+	s := testkit.Must(ledger.NewScanner(bytes.NewReader(content), int64(len(content)), 1))
+	testkit.Must(s.Next())
+	testkit.NoError(t, addFile(t, x, append(make([]byte, 8), content[8:s.Offset()]...)))
+
+	dir := t.TempDir()
+	clear(content[8:s.Offset()]) // whoever reads this entry again fails
+	testkit.NoError(t, os.WriteFile(filepath.Join(dir, files[0].Name), content, 0o600))
+	completed := testkit.Must(backup.Dirs{Ledgers: []string{dir}}.Ledger(t.Context(), 1))
+	_, err := x.readFiles(t.Context(), &batch{}, completed, time.Now())
+	name, _ := ledger.ParseName(files[0].Name)
+	if err != nil || x.last.SeqNo != name.End {
+		t.Errorf("got %s, %v, want the end of %s", x.last, err, name)
 	}
 }

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"iter"
 	"slices"
 	"time"
@@ -47,6 +46,13 @@ func (x *Index) readFiles(ctx context.Context, b *batch, files []backup.SourceFi
 	defer fetcher.stop()
 	next := 0 // index of the file after f
 	for f, start := range follow.Files(files, x.next) {
+		if start < x.next() { // the tail has brought the beginning of this file
+			err := x.add(ctx, b, restOf(ctx, f, x.next()))
+			if err != nil {
+				return false, err
+			}
+			continue
+		}
 		began := time.Now()
 		file, err := fetcher.open(ctx, f)
 		if err != nil {
@@ -57,7 +63,7 @@ func (x *Index) readFiles(ctx context.Context, b *batch, files []backup.SourceFi
 		if !late && next < len(files) {
 			fetcher.begin(ctx, files[next])
 		}
-		err = errors.Join(x.add(ctx, b, file, f.SizeBytes, start), file.Close())
+		err = errors.Join(x.add(ctx, b, follow.EntriesInPlace(file, f.SizeBytes, start, x.next())), file.Close())
 		if err != nil {
 			return false, err
 		}
@@ -68,6 +74,22 @@ func (x *Index) readFiles(ctx context.Context, b *batch, files []backup.SourceFi
 		}
 	}
 	return false, nil
+}
+
+// restOf yields the entries of a complete file from next on, and fetches no others.
+func restOf(ctx context.Context, f backup.SourceFile, next synod.SeqNo) iter.Seq2[*ledger.Entry, error] {
+	name, _ := ledger.ParseName(f.Name)
+	rest := ledger.Excerpt{Before: name.End + 1, Count: int(name.End - next + 1)} //nolint:gosec // follow.Files leaves out files that end before next
+	return func(yield func(*ledger.Entry, error) bool) {
+		for e, err := range f.Excerpt(ctx, rest) {
+			if err == nil && e.TxID.SeqNo < next {
+				err = fmt.Errorf("%s ends before its name says", f.Name)
+			}
+			if !yield(e.Entry, err) {
+				return
+			}
+		}
+	}
 }
 
 // count notes for Progress how much of the files is in the index.
@@ -102,7 +124,8 @@ func (x *Index) readTail(ctx context.Context, b *batch, tail Tail, until time.Ti
 		if err != nil {
 			return false, err
 		}
-		if err := x.add(ctx, b, bytes.NewReader(entries), int64(len(entries)), next); err != nil {
+		err = x.add(ctx, b, follow.EntriesInPlace(bytes.NewReader(entries), int64(len(entries)), next, x.next()))
+		if err != nil {
 			return false, err
 		}
 		empty := x.last.SeqNo < next
@@ -118,7 +141,7 @@ func (x *Index) readTail(ctx context.Context, b *batch, tail Tail, until time.Ti
 }
 
 // add adds all new entries of a file, or none.
-func (x *Index) add(ctx context.Context, b *batch, file io.ReaderAt, size int64, start synod.SeqNo) error {
+func (x *Index) add(ctx context.Context, b *batch, entries iter.Seq2[*ledger.Entry, error]) error {
 	err := x.compact(context.WithoutCancel(ctx)) // the next caller would have to begin the same work again
 	if err == nil {
 		err = x.checkSpace(0)
@@ -130,7 +153,7 @@ func (x *Index) add(ctx context.Context, b *batch, file io.ReaderAt, size int64,
 	b.lastID = x.lastID()
 	b.historyBytes = 0
 	added := addition{dir: x.dir, batch: b, last: x.last, views: x.views}
-	err = added.read(follow.EntriesInPlace(file, size, start, x.next()))
+	err = added.read(entries)
 	if err != nil {
 		return errors.Join(err, closeRuns(added.runs))
 	}

@@ -3,8 +3,10 @@ package portal
 import (
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"io/fs"
+	"iter"
 	"net/http"
 	"slices"
 	"strconv"
@@ -63,31 +65,27 @@ func (p *Portal) ledger(_ http.ResponseWriter, r *http.Request, n model.Network)
 		if before != 0 && uint64(c.First) >= before {
 			continue
 		}
-		f, release, err := p.openLedger(r.Context(), n, files[i])
+		more, err := rowsOf(p.entriesOf(r.Context(), n, files[i], synod.SeqNo(before), ledgerRowsMax-len(rows)))
 		if errors.Is(err, fs.ErrNotExist) {
 			continue // renamed in between
 		}
 		if err != nil {
-			return nil, err
+			return nil, unreadable(err)
 		}
-		rows = append(rows, rowsOf(f, c, before, ledgerRowsMax-len(rows))...)
-		release()
+		rows = append(rows, more...)
 	}
 	return &ledgerPage{Chunks: chunks, Rows: rows}, nil
 }
 
-// rowsOf are the last entries of a chunk before a sequence number, newest
-// first. What is torn or being written ends the list.
-func rowsOf(f io.ReaderAt, c ledger.Chunk, before uint64, most int) []ledgerRow {
-	s, err := ledger.NewScanner(f, c.SizeBytes, c.First)
-	if err != nil {
-		return nil
-	}
+// rowsOf lists entries, newest first. What is torn or being written ends the list.
+func rowsOf(entries iter.Seq2[ledger.Placed, error]) ([]ledgerRow, error) {
 	var rows []ledgerRow
-	for {
-		e, err := s.Next()
-		if err != nil || before > 0 && uint64(e.TxID.SeqNo) >= before {
+	for e, err := range entries {
+		if errors.As(err, new(*ledger.CorruptError)) {
 			break
+		}
+		if err != nil {
+			return nil, err
 		}
 		row := ledgerRow{TxID: e.TxID, SizeBytes: len(e.Raw), Private: len(e.Cipher), Signature: e.IsSignature(), Tables: []string{}}
 		if maps, err := kv.DecodeDomain(e.PublicMaps, true); err == nil {
@@ -95,12 +93,10 @@ func rowsOf(f io.ReaderAt, c ledger.Chunk, before uint64, most int) []ledgerRow 
 				row.Tables = append(row.Tables, report.Printable([]byte(m.Name)))
 			}
 		}
-		if rows = append(rows, row); len(rows) > most {
-			rows = rows[1:]
-		}
+		rows = append(rows, row)
 	}
 	slices.Reverse(rows)
-	return rows
+	return rows, nil
 }
 
 // ledgerEntry shows one entry as `synod ledger show -o json` does.
@@ -114,7 +110,7 @@ func (p *Portal) ledgerEntry(_ http.ResponseWriter, r *http.Request, n model.Net
 		return nil, err
 	}
 	e, file, offset, err := p.findEntry(r.Context(), n, files, synod.SeqNo(seqno))
-	if errors.Is(err, report.ErrNoEntry) {
+	if errors.Is(err, errNoEntry) {
 		return nil, &problem{http.StatusNotFound, "NoEntry", "The ledger has no entry " + r.PathValue("seqno") + "."}
 	}
 	if err != nil {
@@ -123,6 +119,8 @@ func (p *Portal) ledgerEntry(_ http.ResponseWriter, r *http.Request, n model.Net
 	return report.ShowEntry(e, file, offset)
 }
 
+var errNoEntry = errors.New("no entry")
+
 // findEntry finds an entry in files that may be on nodes.
 func (p *Portal) findEntry(ctx context.Context, n model.Network, files []backup.SourceFile, seqno synod.SeqNo) (*ledger.Entry, string, int64, error) {
 	for _, file := range slices.Backward(files) {
@@ -130,15 +128,17 @@ func (p *Portal) findEntry(ctx context.Context, n model.Network, files []backup.
 		if c.First > seqno || c.Last != 0 && c.Last < seqno {
 			continue
 		}
-		f, release, err := p.openLedger(ctx, n, file)
-		if err != nil {
-			return nil, "", 0, err
+		for e, err := range p.entriesOf(ctx, n, file, seqno+1, 1) {
+			if err != nil {
+				return nil, "", 0, unreadable(fmt.Errorf("%s: %w", c.File, err))
+			}
+			if e.TxID.SeqNo == seqno {
+				return e.Entry, c.File, e.Offset, nil
+			}
 		}
-		defer release()
-		e, at, err := report.FindIn(ctx, f, c, seqno)
-		return e, c.File, at, err
+		break
 	}
-	return nil, "", 0, report.ErrNoEntry
+	return nil, "", 0, errNoEntry
 }
 
 // chunk is a ledger file as it is, for verification in the browser.
@@ -159,14 +159,14 @@ func (p *Portal) chunk(w http.ResponseWriter, r *http.Request) error {
 	if i < 0 {
 		return errNoSuchPage
 	}
-	f, release, err := p.openLedger(r.Context(), n, files[i])
+	f, err := files[i].Open(r.Context())
 	if errors.Is(err, fs.ErrNotExist) {
 		return errNoSuchPage
 	}
 	if err != nil {
-		return err
+		return unreadable(err)
 	}
-	defer release()
+	defer f.Close() //nolint:errcheck // only read
 	info, err := f.Stat()
 	if err != nil {
 		return err

@@ -128,9 +128,7 @@ func NewScanner(r io.ReaderAt, size int64, start synod.SeqNo) (*Scanner, error) 
 
 // newScanner reads the entries up to end. It ignores the chunk's header.
 func newScanner(r io.ReaderAt, end int64, start synod.SeqNo) *Scanner {
-	length := max(end-chunkHeader, 0)
-	section := io.NewSectionReader(r, chunkHeader, length)
-	return &Scanner{r: bufio.NewReaderSize(section, int(min(length+entryMin, scanBuffer))), off: chunkHeader, end: end, next: start, first: start}
+	return scannerAt(r, chunkHeader, end, start)
 }
 
 // Complete reports whether the chunk has its positions table.

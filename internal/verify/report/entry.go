@@ -1,15 +1,10 @@
 package report
 
 import (
-	"context"
 	"encoding/hex"
 	"encoding/json"
-	"errors"
-	"fmt"
-	"io"
 	"unicode/utf8"
 
-	"synod"
 	"synod/internal/store/kv"
 	"synod/internal/store/ledger"
 )
@@ -46,27 +41,6 @@ type Write struct {
 
 // Text returns the value as text, or as hex:….
 func (w Write) Text() string { return Printable(w.raw) }
-
-// ErrNoEntry means that a ledger does not have this entry.
-var ErrNoEntry = errors.New("no entry")
-
-// FindIn returns an entry and its position in one chunk, which r reads. It verifies nothing.
-func FindIn(ctx context.Context, r io.ReaderAt, c ledger.Chunk, seqno synod.SeqNo) (e *ledger.Entry, offset int64, err error) {
-	s, err := ledger.NewScanner(r, c.SizeBytes, c.First)
-	for err == nil && ctx.Err() == nil {
-		at := s.Offset()
-		if e, err = s.Next(); err == nil && e.TxID.SeqNo == seqno {
-			return e, at, nil
-		}
-	}
-	if bad, ok := errors.AsType[*ledger.CorruptError](err); ok && bad.File == "" {
-		bad.File = c.File
-	}
-	if err != nil && !errors.Is(err, io.EOF) {
-		return nil, 0, err
-	}
-	return nil, 0, fmt.Errorf("%w %d in %s", ErrNoEntry, seqno, c.File)
-}
 
 // ShowEntry decodes the writes of an entry to public tables. The error is a
 // *ledger.CorruptError.

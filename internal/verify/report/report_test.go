@@ -12,7 +12,6 @@ import (
 	"synod"
 	"synod/internal/crypto/trusted"
 	"synod/internal/store/ledger"
-	"synod/internal/verify/ledgercheck"
 	"synod/internal/verify/report"
 	"synod/receipt"
 )
@@ -123,19 +122,14 @@ func findEntry(t *testing.T, dir string, seqno synod.SeqNo) (*ledger.Entry, stri
 	if err != nil {
 		t.Fatal(err)
 	}
-	e, offset, err := report.FindIn(t.Context(), bytes.NewReader(content), c, seqno)
-	return e, c.File, offset, err
+	for e, err := range (ledger.Excerpt{Before: seqno + 1, Count: 1}).Read(bytes.NewReader(content), c.SizeBytes, c.First) {
+		return e.Entry, c.File, e.Offset, err
+	}
+	return nil, "", 0, errors.New("no entry")
 }
 
 func TestEntryIsFoundAndShown(t *testing.T) {
 	dir := filepath.Join("..", "..", "store", "check", "testdata", "ledger")
-	result, err := ledgercheck.Inspect(t.Context(), ledgercheck.Options{}, dir)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if _, _, _, err := findEntry(t, dir, result.Last.SeqNo+1); !errors.Is(err, report.ErrNoEntry) {
-		t.Errorf("an entry that is not there: %v", err)
-	}
 	e, file, offset, err := findEntry(t, dir, 40)
 	if err != nil {
 		t.Fatal(err)

@@ -124,6 +124,8 @@ func (r *Runner) create(ctx context.Context, n model.Network, st backup.Store, n
 		return nil, err
 	}
 	about.Number = r.numbering(ctx, st, n.ID, name)
+	about.Unfinished = r.loadUnfinished(ctx, n.ID, st)
+	about.SaveUnfinished = func(u *backup.Unfinished) { r.saveUnfinished(ctx, n.ID, st, u) }
 	made, err := backup.Create(ctx, st, name, src, about, base, r.o.Scratch)
 	if err == nil || ctx.Err() != nil { // see Undo
 		return made, err

@@ -13,6 +13,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"time"
 
 	"synod/internal/base/sha256hex"
 	"synod/internal/managed/backup"
@@ -31,6 +32,8 @@ const baseVersion = 1
 type baseFile struct {
 	Version int `json:"version"`
 	backup.Base
+	// Unfinished is of the next backup. During a first backup, the file has only this.
+	Unfinished *backup.Unfinished `json:"unfinished,omitempty"`
 }
 
 func (r *Runner) baseDir(id model.NetworkID) string {
@@ -81,28 +84,67 @@ func putBase(ctx context.Context, id model.NetworkID, st backup.Store, stored []
 	return st.Put(ctx, backup.BaseKey(id.ResourceID()), bytes.NewReader(stored), int64(len(stored)))
 }
 
-// loadBase returns the base for a network's next backup in a store, or nil.
-func (r *Runner) loadBase(ctx context.Context, id model.NetworkID, st backup.Store) *backup.Base {
+// loadBaseFile returns an empty record if there is none, and after an error.
+func (r *Runner) loadBaseFile(ctx context.Context, id model.NetworkID, st backup.Store) (baseFile, error) {
 	var f baseFile
 	text, err := r.readBase(ctx, id, st)
 	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, backup.ErrNotFound) {
-		return nil
+		return f, nil
 	}
 	if err == nil {
 		err = json.Unmarshal(text, &f)
 	}
-	if err == nil && (f.Version != baseVersion || f.Manifest == nil) {
+	if err == nil && (f.Version != baseVersion || (f.Manifest == nil && f.Unfinished == nil)) {
 		err = fmt.Errorf("version %d, want %d with a manifest", f.Version, baseVersion)
 	}
 	if err != nil {
+		return baseFile{}, err
+	}
+	return f, nil
+}
+
+// loadBase returns the base for a network's next backup in a store, or nil.
+func (r *Runner) loadBase(ctx context.Context, id model.NetworkID, st backup.Store) *backup.Base {
+	f, err := r.loadBaseFile(ctx, id, st)
+	if err != nil {
 		r.o.Log.WarnContext(ctx, "cannot read the record of the previous backup; copying all files", "network", id.Name, "err", err.Error())
+	}
+	if f.Manifest == nil {
 		return nil
 	}
 	return &f.Base
 }
 
+// loadUnfinished returns how far an interrupted backup was verified, or nil.
+func (r *Runner) loadUnfinished(ctx context.Context, id model.NetworkID, st backup.Store) *backup.Unfinished {
+	f, _ := r.loadBaseFile(ctx, id, st) // loadBase has logged the error
+	return f.Unfinished
+}
+
+// saveUnfinishedMax bounds the time for which saveUnfinished holds up a server that stops.
+const saveUnfinishedMax = 5 * time.Second
+
+// saveUnfinished records how far a backup is verified. The backup goes on after a failure, which only costs time.
+func (r *Runner) saveUnfinished(ctx context.Context, id model.NetworkID, st backup.Store, u *backup.Unfinished) {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), saveUnfinishedMax)
+	defer cancel()
+	f, err := r.loadBaseFile(ctx, id, st)
+	if err == nil {
+		f.Unfinished = u
+		err = r.saveBaseFile(ctx, id, st, f)
+	}
+	if err != nil {
+		r.o.Log.WarnContext(ctx, "failed to record how far the backup is verified", "network", id.Name, "err", err.Error())
+	}
+}
+
 func (r *Runner) saveBase(ctx context.Context, id model.NetworkID, st backup.Store, b backup.Base) error {
-	text, err := json.Marshal(baseFile{baseVersion, b})
+	return r.saveBaseFile(ctx, id, st, baseFile{Base: b})
+}
+
+func (r *Runner) saveBaseFile(ctx context.Context, id model.NetworkID, st backup.Store, f baseFile) error {
+	f.Version = baseVersion
+	text, err := json.Marshal(f)
 	if err != nil {
 		return err
 	}

@@ -129,3 +129,24 @@ func TestFailedRehearsalEndsTheSharing(t *testing.T) {
 		t.Errorf("got %v, want a failed rehearsal, and no base", err)
 	}
 }
+
+func TestUnfinishedVerificationOutlastsAPod(t *testing.T) {
+	o, st, made := backedUp(t)
+	stopped, stop := context.WithCancel(t.Context())
+	stop()
+	for _, hasBase := range []bool{true, false} {
+		if !hasBase {
+			New(o).dropBase(t.Context(), testID, st)
+		}
+		New(o).saveUnfinished(stopped, testID, st, &backup.Unfinished{Checkpoint: made.Checkpoint, Files: "digest"})
+		o.Scratch = t.TempDir()
+		u, base := New(o).loadUnfinished(t.Context(), testID, st), New(o).loadBase(t.Context(), testID, st)
+		if u == nil || u.Files != "digest" || (base != nil) != hasBase {
+			t.Errorf("got %+v and the base %+v, want the record, and a base: %t", u, base, hasBase)
+		}
+	}
+	o.Operator = loadOperator(t, member.Options{Dir: t.TempDir()})
+	if u := New(o).loadUnfinished(t.Context(), testID, st); u != nil {
+		t.Errorf("got %+v, which another operator has written", u)
+	}
+}

@@ -47,8 +47,11 @@ func (r *Runner) LedgerNow(ctx context.Context, n model.Network) (backup.Source,
 	src, err := r.Files(ctx, n)
 	drv, local := r.o.Driver.(driver.Local)
 	_, enclosed := drv.(driver.Enclosed)
-	if nodes, ok := src.(*backup.Nodes); ok && err == nil && (!local || enclosed) {
-		return nodes.WithPrefix(), nil
+	if nodes, ok := src.(*backup.Nodes); ok && err == nil {
+		if !local || enclosed {
+			return nodes.WithPrefix(), nil
+		}
+		src = nodes.Polled()
 	}
 	if err != nil || !local {
 		return src, err
