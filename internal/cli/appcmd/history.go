@@ -65,7 +65,7 @@ func deployments(ctx context.Context, env *command.Env, n *command.Conn, paths [
 	if err != nil && !h.endsWith(now) {
 		return nil, hint.Add(
 			fmt.Errorf("the ledger files do not contain the current application; they are signed up to %s, and the node has not told the rest: %s", result.Good, err.Error()),
-			"add newer ledger files with --ledger. A download has only complete files: the action trigger_ledger_chunk completes one")
+			"add newer ledger files with --ledger, or run synod ledger download again")
 	}
 	command.NoteLedger(env, result)
 	if err != nil {

@@ -181,7 +181,7 @@ func (v *conversion) coseReceipt(ctx context.Context, text []byte) (signed []byt
 		return nil, nil, command.LedgerError(err)
 	}
 	return nil, nil, hint.Add(fmt.Errorf("the ledger lacks transaction %s, or the signature of its receipt", v.proof.Evidence),
-		"add this service's ledger files from that transaction on. A download has only complete files: the action trigger_ledger_chunk completes one")
+		"add this service's ledger files from that transaction on, or run synod ledger download again")
 }
 
 // writeSnapshot writes a snapshot's entry and its receipt to disk.

@@ -37,8 +37,8 @@ func newLedgerDownload(env *command.Env) *cobra.Command {
 		Short: "Fetch a service's committed ledger files, and verify them",
 		Long: `Fetches the committed ledger files that are missing in a directory, from any
 node that has them. An interrupted download resumes. Run the command again to
-fetch new files. The newest entries are in no such file yet: a snapshot, or the
-action trigger_ledger_chunk, completes one.
+fetch what is new. The committed entries after the last complete file go to the
+file ledger_<first entry>, which grows until the complete file replaces it.
 
 Checks the digest of each file, its entries against its name, and that it
 continues the previous file. Then verifies the whole directory with
@@ -95,6 +95,10 @@ enabled_operator_features.`,
 			return command.LedgerError(err)
 		}
 		r := check.Ledger
+		for _, path := range d.differing {
+			command.Warn(env, "%s is not what the service has committed, and was left as it is. It is damaged or from a node's disk, "+
+				"or the service was rolled back. Move it out of the directory, and download again", path)
+		}
 		command.NoteFloor(env, r)
 		command.WarnOfUnchecked(env, r)
 		command.WarnOfUnreadFiles(env, r)
@@ -120,7 +124,7 @@ enabled_operator_features.`,
 	return c
 }
 
-// compareWithCommit says what a copy lacks. A quiet service completes no file for months, and nothing else would show that.
+// compareWithCommit says what a copy lacks. Nodes of earlier releases send only complete files, which may be months old.
 // It returns the last committed transaction, or nil if the node does not name it.
 func compareWithCommit(ctx context.Context, env *command.Env, cl *client.Client, end synod.TxID) *synod.TxID {
 	commit, err := nodewire.ReadCommit(ctx, cl.Get)
@@ -129,8 +133,8 @@ func compareWithCommit(ctx context.Context, env *command.Env, cl *client.Client,
 		command.Warn(env, "the copy ends at transaction %s, and the node does not say whether the service has committed more: %v", end, err)
 		return nil
 	case commit.SeqNo > end.SeqNo:
-		command.Warn(env, "the copy ends at transaction %s, but the service has committed up to %s. The rest is in no complete file yet. "+
-			"To get it, have the members pass this proposal, and download again: synod proposal create --action trigger_ledger_chunk", end, commit)
+		command.Warn(env, "the copy ends at transaction %s, but the service has committed up to %s. Download again for the rest. "+
+			"If the nodes send only complete files, first have the members pass this proposal: synod proposal create --action trigger_ledger_chunk", end, commit)
 	}
 	return &commit
 }
@@ -152,9 +156,11 @@ type ledgerCopy struct {
 	dir     string
 	next    synod.SeqNo // the entry to fetch
 	first   synod.SeqNo // of the directory
-	fetched []string
+	fetched []string    // complete files
 	bytes   int64
 	part    int64 // see partBytes
+
+	differing []string // open files with other bytes than the service has
 
 	// These are for the progress. It counts entries, because a node does not say how large its ledger is.
 	committed, start synod.SeqNo
@@ -204,6 +210,17 @@ func (d *ledgerCopy) run(ctx context.Context) error {
 			d.first = name.Start
 		}
 		d.fetched, d.next = append(d.fetched, name.String()), name.End+1
+	}
+	err = d.dropReplaced()
+	if err != nil {
+		return err
+	}
+	err = d.openFile(ctx)
+	if err != nil {
+		return fmt.Errorf("fetch the entries from %d on: %w", d.next, err)
+	}
+	if d.next == d.first && len(d.differing) > 0 {
+		return command.Unverified(fmt.Errorf("%s is not what the service has committed: move it out of the directory, and download again", d.differing[0]))
 	}
 	if d.next == d.first {
 		return hint.Add(fmt.Errorf("entry %d is not in a committed ledger file yet", d.next),

@@ -186,7 +186,7 @@ func (r *Signed) contains(least synod.TxID) error {
 	if r.Good.SeqNo < least.SeqNo {
 		return &MissingTransaction{&Mismatch{
 			fmt.Sprintf("the ledger is signed only up to %s, but %s was expected", r.Good, least),
-			"entries at its end were removed, or this is an older copy. A download has only complete files: the action trigger_ledger_chunk completes one",
+			"entries at its end were removed, or this is an older copy: run synod ledger download again",
 		}}
 	}
 	for _, first := range slices.Backward(r.Views) {
