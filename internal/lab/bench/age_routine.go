@@ -12,10 +12,9 @@ import (
 	"strings"
 	"time"
 
-	"synod/internal/base/ctxtime"
 	"synod/internal/crypto/identity"
 	"synod/internal/ledgerapp/wire"
-	"synod/internal/node/nodewire"
+	"synod/internal/store/takeover"
 )
 
 const (
@@ -25,16 +24,13 @@ const (
 	routineBatch = 4000
 	// quietBytes is what the server and the nodes read in a second when they have no work left.
 	quietBytes = 200 << 10
+	// repeats is how often a job runs of which the cheapest run counts. The server checks its backups in the background, a
+	// file at a time, and the first run after a start reads the transactions since the newest segment of an index.
+	repeats = 3
 
 	oldEntry, oldTag = "the oldest entry", "oldest"
 	oldDecision      = "An-old-decision"
 )
-
-// cost is what a job costs the server, the nodes and the command together.
-type cost struct {
-	cpu  time.Duration
-	read int64 // bytes from files and sockets, by the server and the nodes
-}
 
 // routine is a managed ledger of one node, whose jobs must cost the same at any age.
 type routine struct {
@@ -66,18 +62,17 @@ func (r *routine) measure(ctx context.Context, entries int) error {
 	steps := []func(context.Context) error{
 		r.create,
 		func(ctx context.Context) error { return r.fill(ctx, entries) },
-		r.job("first backup, which reads all", backup),
+		r.snapshot,
 		r.appendNewest,
 		r.afterPowerCut("power cut to the first list", r.listNewest(&r.endpoint)),
 		r.afterPowerCut("power cut to an old entry", r.findOld),
-		r.settle,
-		r.appendNewest,
-		r.job("export of the newest entries", r.export),
-		r.repeatedJob("status", func(ctx context.Context) error { return r.run(ctx, "can read", "status %s", r.asMember()) }),
-		r.repeatedJob("proposal list", func(ctx context.Context) error { return r.run(ctx, oldDecision, "proposal list %s", r.asAnybody()) }),
-		r.job("later backup", backup),
-		r.appendNewest,
-		r.job("new node to its first list", r.join),
+		r.job("export of the newest entries", repeats, r.export),
+		r.job("status", repeats, func(ctx context.Context) error { return r.run(ctx, "can read", "status %s", r.asMember()) }),
+		r.job("proposal list", repeats, func(ctx context.Context) error { return r.run(ctx, oldDecision, "proposal list %s", r.asAnybody()) }),
+		r.job("replacement to the first list", 1, r.replace),
+		r.awaitReplacement,
+		r.job("first backup, which reads all", 1, backup),
+		r.job("later backup", repeats, backup),
 	}
 	for _, next := range steps {
 		err := next(ctx)
@@ -130,7 +125,7 @@ func (r *routine) create(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	// Each backup is a later decision, which removes this one from the tables.
+	// The next decision removes this one from the tables.
 	return r.member(ctx, `proposal create --vote --action set_ledger_user --arg user_id=auditor --arg roles=["Reader"] --title `+oldDecision)
 }
 
@@ -176,6 +171,25 @@ func (r *routine) fill(ctx context.Context, entries int) error {
 	return errors.Join(sizeErr, err)
 }
 
+// snapshot waits for a new snapshot. A start replays the ledger after the newest one, which is up to one file at any age. This
+// way, that part is the same in both ledgers.
+func (r *routine) snapshot(ctx context.Context) error {
+	before, err := waitQuiet(ctx, r.endpoint)
+	if err == nil {
+		err = r.member(ctx, "proposal create --vote --action trigger_snapshot")
+	}
+	if err != nil {
+		return err
+	}
+	return r.retry(ctx, reconnectPause, func(context.Context) error {
+		newest, err := takeover.NewestSnapshot(r.data("networks", "age", "nodes", "0", "snapshots"))
+		if err == nil && (!newest.Committed || newest.SeqNo <= before.SeqNo) {
+			err = errors.New("no snapshot was written")
+		}
+		return err
+	})
+}
+
 func (r *routine) appendNewest(ctx context.Context) (err error) {
 	r.newest, err = r.batch(ctx, "", r.lines(1))
 	if err != nil {
@@ -183,99 +197,6 @@ func (r *routine) appendNewest(ctx context.Context) (err error) {
 	}
 	_, err = r.batch(ctx, "", r.lines(newestEntries-1))
 	return err
-}
-
-// spent returns what each process has cost so far. The commands have the ID 0.
-func (r *routine) spent() map[int]cost {
-	all := map[int]cost{0: {cpu: r.commands}}
-	pids := r.nodeProcesses()
-	if r.server != nil {
-		pids = append(pids, r.server.Process.Pid)
-	}
-	for _, pid := range pids {
-		all[pid] = cost{cpuTime(pid), readBytes(pid)}
-	}
-	return all
-}
-
-func (r *routine) since(before map[int]cost) (sum cost) {
-	for pid, now := range r.spent() {
-		sum.cpu += now.cpu - before[pid].cpu
-		sum.read += now.read - before[pid].read
-	}
-	return sum
-}
-
-// job returns a step that measures some work, after the server and the nodes have finished what they do in the background.
-func (r *routine) job(name string, work func(context.Context) error) func(context.Context) error {
-	return func(ctx context.Context) error {
-		err := r.settle(ctx)
-		if err != nil {
-			return err
-		}
-		return r.note(ctx, name, work)
-	}
-}
-
-// repeatedJob is job for a command that people run often. Its first run after a start also reads the transactions since the
-// newest segment of an index, whose number depends on chance.
-func (r *routine) repeatedJob(name string, work func(context.Context) error) func(context.Context) error {
-	return func(ctx context.Context) error {
-		return errors.Join(work(ctx), r.job(name, work)(ctx))
-	}
-}
-
-func (r *routine) note(ctx context.Context, name string, work func(context.Context) error) error {
-	before, began := r.spent(), time.Now()
-	err := work(ctx)
-	if err != nil {
-		return fmt.Errorf("%s: %w", name, err)
-	}
-	took, c := time.Since(began), r.since(before)
-	r.costs[name] = c
-	values := map[string]float64{"took_ms": inMillis(took), "cpu_ms": inMillis(c.cpu), "read_mb": mb(c.read)}
-	smallest, ok := r.smallest[name]
-	if ok {
-		values["cpu_ratio"] = float64(c.cpu) / float64(smallest.cpu)
-		values["read_ratio"] = float64(c.read) / float64(smallest.read)
-	}
-	r.figure(name, 0, values)
-	return nil
-}
-
-// settle waits until the node has checked all its files, as it does slowly after each start, and until nobody reads much.
-func (r *routine) settle(ctx context.Context) error {
-	return pollFor(ctx, r.patience, func() error {
-		var metrics nodewire.Metrics
-		err := r.request(ctx, r.endpoint, Get("/node/metrics"), &metrics)
-		before := r.spent()
-		err = errors.Join(err, ctxtime.Sleep(ctx, time.Second))
-		if err != nil {
-			return err
-		}
-		read, scrubbed := r.since(before).read, metrics.Synod.LedgerScrubbed
-		if read > quietBytes || scrubbed != nil && !*scrubbed {
-			return fmt.Errorf("the service still reads %d bytes a second", read)
-		}
-		return nil
-	})
-}
-
-// afterPowerCut returns a step that measures a start, up to the first success of a request.
-func (r *routine) afterPowerCut(name string, try func(context.Context) error) func(context.Context) error {
-	return func(ctx context.Context) error {
-		err := r.powerOff(ctx)
-		if err != nil {
-			return err
-		}
-		return r.note(ctx, name, func(ctx context.Context) error {
-			err := r.powerOn(ctx)
-			if err != nil {
-				return err
-			}
-			return r.retry(ctx, reconnectPause, try)
-		})
-	}
 }
 
 // list returns the first page of a query, from the node's own index.
@@ -308,8 +229,8 @@ func (r *routine) findOld(ctx context.Context) error {
 }
 
 func (r *routine) export(ctx context.Context) error {
-	err := r.run(ctx, "", "entry export newest.jsonl --complete --from %s %s", r.newest, r.asMember())
-	text, readErr := os.ReadFile(filepath.Join(r.dir, "newest.jsonl"))
+	err := r.run(ctx, "", "entry export %s.jsonl --complete --from %[1]s %s", r.newest, r.asMember())
+	text, readErr := os.ReadFile(filepath.Join(r.dir, r.newest+".jsonl"))
 	lines := bytes.Count(text, []byte(`"contents"`))
 	if err == nil && readErr == nil && lines != newestEntries {
 		err = fmt.Errorf("the export has %d entries, want %d", lines, newestEntries)
@@ -317,13 +238,13 @@ func (r *routine) export(ctx context.Context) error {
 	return errors.Join(err, readErr)
 }
 
-// join adds nodes, as a replacement does, and waits for the first list by one of them. They fetch the earlier files meanwhile.
-func (r *routine) join(ctx context.Context) error {
+// replace replaces the node, and waits for the first list by the new one. That node fetches the earlier files meanwhile.
+func (r *routine) replace(ctx context.Context) error {
 	old, err := r.nodes(ctx)
 	if err != nil {
 		return err
 	}
-	err = r.run(ctx, "", "network update age --node-count 3 --no-wait")
+	err = r.run(ctx, "", "network nodes replace age %s --no-wait", old[0].NodeID)
 	if err != nil {
 		return err
 	}
@@ -338,5 +259,16 @@ func (r *routine) join(ctx context.Context) error {
 			next.Address = nodes[i].Address
 		}
 		return errors.Join(err, errors.New("the new node has no address yet"))
+	})
+}
+
+// awaitReplacement waits until the new node has the whole ledger, and the old one is gone.
+func (r *routine) awaitReplacement(ctx context.Context) error {
+	return r.retry(ctx, time.Second, func(ctx context.Context) error {
+		nodes, err := r.nodes(ctx)
+		if err == nil && (len(nodes) != 1 || nodes[0].Health != "Ok") {
+			err = fmt.Errorf("the nodes are %+v", nodes)
+		}
+		return errors.Join(err, r.synod(ctx, nil, "network wait age --updated --timeout %s", r.patience))
 	})
 }

@@ -1,0 +1,46 @@
+//go:build e2e && linux
+
+package managed
+
+import (
+	"encoding/json"
+	"strings"
+	"testing"
+	"time"
+
+	"synod/e2e/harness"
+	"synod/internal/lab/testkit"
+)
+
+// This is the small form of synod bench --only age. It counts bytes, because time depends on the machine's other work.
+func TestRoutineJobsReadNoMoreInAnOlderLedger(t *testing.T) {
+	t.Parallel()
+	run := harness.Runner{Dir: t.TempDir(), Timeout: 15 * time.Minute}
+	var result struct {
+		Figures []struct {
+			Of     string
+			Values map[string]float64
+		}
+	}
+	out := run.Run(t, harness.Bin("synod"), "bench", "--only", "age", "--age", "routine=24000,routine=120000", "-o", "json")
+	testkit.NoError(t, json.Unmarshal([]byte(out), &result))
+	compared := 0
+	for _, figure := range result.Figures {
+		ratio, isCompared := figure.Values["read_ratio"]
+		switch {
+		case !isCompared:
+		case strings.Contains(figure.Of, "first backup"):
+			if ratio < 3 {
+				t.Errorf("%s: got %.1f times the bytes, want about 5, or the count misses reads", figure.Of, ratio)
+			}
+		case strings.Contains(figure.Of, "replacement"): // the new node fetches old files meanwhile, as fast as the machine allows
+		case ratio > 1.5:
+			t.Errorf("%s: got %.1f times the bytes of the smaller ledger, want at most 1.5:\n%s", figure.Of, ratio, out)
+		default:
+			compared++
+		}
+	}
+	if compared != 6 && !t.Failed() {
+		t.Errorf("got %d jobs, want 6:\n%s", compared, out)
+	}
+}
