@@ -21,8 +21,8 @@ type Index struct {
 	// Attach receives an empty KeyStore before the first call of Apply. It is for KeyIndex.
 	Attach func(KeyStore)
 
-	// Keys, Version and AttachSearch are for KeyIndex too, and count only in App.Indexes. A node passes a search
-	// of the keys to AttachSearch. If there is a version, the node calls neither Apply nor Attach.
+	// Keys, Version and AttachSearch are for KeyIndex too, and count only in App.Indexes. If there is a version, the node
+	// passes a search of the keys to AttachSearch, and calls neither Apply nor Attach.
 	Keys         func(Write) [][]byte
 	Version      string
 	AttachSearch func(KeySearch)

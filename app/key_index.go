@@ -12,13 +12,12 @@ import (
 )
 
 // KeyIndex lists for each key of a map the transactions that wrote it since the service began.
-// A search costs what its own range needs, also directly after a start. It is safe for concurrent
-// use, and belongs to one node.
+// It is safe for concurrent use, and belongs to one node.
 type KeyIndex struct {
 	name, mapName, version string
 	extract                func(Write) [][]byte
 
-	// Both are nil until the node installs the index. An index with a version never gets a store.
+	// A node gives the index a search if it has a version, and otherwise a store.
 	search atomic.Pointer[KeySearch]
 	store  atomic.Pointer[KeyStore]
 	// gaps is the key under which the store lists the transactions for which extract has panicked. It is
@@ -34,11 +33,11 @@ func (a *App) IndexKeys(mapName string) *KeyIndex {
 }
 
 // IndexBy declares an index like IndexKeys, with keys that extract returns for each write, for
-// example a field of the value. extract must depend only on the write, and must not keep the slices. It
-// can run on several goroutines at once. If it panics, Find fails for each range with that transaction.
+// example a field of the value. extract must not keep the slices. If it panics, Find fails for
+// each range with that transaction.
 //
-// Give the index a Version. Otherwise each node builds it again after each start, and a search of
-// a long range has to wait for that.
+// Give the index a Version. Otherwise each node builds it again after each start, from the first
+// transaction, and searches have to wait for that.
 func (a *App) IndexBy(name, mapName string, extract func(Write) [][]byte) *KeyIndex {
 	ix := &KeyIndex{name: name, mapName: mapName, extract: extract, gaps: []byte(rand.Text())}
 	a.indexes = append(a.indexes, ix)
@@ -46,8 +45,11 @@ func (a *App) IndexBy(name, mapName string, extract func(Write) [][]byte) *KeyIn
 }
 
 // Version names the behaviour of the index's function, such as "1". The service then builds the index once, and keeps it
-// in its ledger. Change the version whenever the function returns other keys for a past write. The service then builds
-// all indexes of the application again. Call Version before the node starts.
+// in its ledger. A search costs what its own range needs, also directly after a start.
+//
+// The function must depend only on the write: nodes call it in any order, and on several goroutines at once. Change the
+// version whenever the function returns other keys for a past write. The service then builds all indexes of the
+// application again. Call Version before the node starts.
 func (ix *KeyIndex) Version(version string) *KeyIndex {
 	ix.version = version
 	return ix
@@ -124,7 +126,7 @@ func (ix *KeyIndex) findComplete(c *Context, q KeyQuery) ([]synod.SeqNo, error) 
 	return found, nil
 }
 
-// searchFor returns the best search for a range that ends with to. That is the store, once it has come so far.
+// searchFor returns the search for a range that ends with to.
 func (ix *KeyIndex) searchFor(n Node, to synod.SeqNo) (func(context.Context, KeyQuery) ([]synod.SeqNo, error), error) {
 	search, store := ix.search.Load(), ix.store.Load()
 	if store == nil && search != nil {
@@ -136,8 +138,6 @@ func (ix *KeyIndex) searchFor(n Node, to synod.SeqNo) (func(context.Context, Key
 		return nil, (*store).Err()
 	case store != nil && upTo >= to:
 		return ix.searchStore, nil
-	case search != nil:
-		return (*search).Search, nil
 	case why != nil:
 		return nil, fmt.Errorf("%w: this node has reached transaction %d of %d: %s", ErrNotYet, upTo, to, why.Error())
 	}

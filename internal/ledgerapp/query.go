@@ -142,6 +142,11 @@ func (l *ledger) splitByTimes(c *app.Context, in selection, s search) (parts []s
 	if err != nil {
 		return nil, false, err
 	}
+	later, err := l.byMetadata.Find(c, resetKey, c.Tx().ReadVersion().SeqNo+1, s.to, 0) // committed since the request began
+	if err != nil {
+		return nil, false, err
+	}
+	resets = append(resets, later...)
 	for i, start := range slices.Concat([]synod.SeqNo{1}, resets) {
 		part := s
 		if i < len(resets) {

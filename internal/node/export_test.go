@@ -101,13 +101,15 @@ func (n *Node) Unrecorded() []synod.SeqNo {
 	tx := n.store.Begin()
 	defer tx.Release()
 	left := map[string]synod.SeqNo{}
-	tx.ForEach(tables.IndexSegments, func(key, value []byte) bool {
-		ref, err := segment.DecodeRef(value)
-		if err == nil {
-			index := string(key[:len(key)-8])
-			left[index] = cmp.Or(left[index], tx.ReadVersion().SeqNo) - ref.Len()
-		}
-		return true
-	})
+	for _, table := range []string{tables.IndexSegments, tables.ListSegments} {
+		tx.ForEach(table, func(key, value []byte) bool {
+			ref, err := segment.DecodeRef(value)
+			if err == nil {
+				index := string(key[:len(key)-8])
+				left[index] = cmp.Or(left[index], tx.ReadVersion().SeqNo) - ref.Len()
+			}
+			return true
+		})
+	}
 	return slices.Collect(maps.Values(left))
 }

@@ -24,8 +24,13 @@ import (
 	"synod/internal/ledgerapp/wire"
 	"synod/internal/member/ask"
 	"synod/internal/node/nodewire"
+	"synod/internal/store/founding"
+	"synod/internal/store/kv"
 	"synod/internal/store/ledger"
+	"synod/internal/store/segment"
 	"synod/internal/store/tables"
+	"synod/internal/verify/governance"
+	"synod/internal/verify/ledgercheck"
 )
 
 // indexedApp has a private map with an index of its values, and counts the writes that the index reads.
@@ -317,6 +322,19 @@ func TestFeedOfGovernanceReadsOnlyItsTransactions(t *testing.T) {
 	clear(text[8 : len(text)/2])
 	testkit.NoError(t, os.WriteFile(path, text, 0o600))
 	s = s.recover(true)
+	s.governed()
+	var ballots founding.Ballots
+	last := s.Replica().Committed().SeqNo - 1
+	s.poll("the ballots", func() error {
+		_, err := s.reuse(s.Node, nil).Get(t.Context(), fmt.Sprint("/node/ballots?to=", last), &ballots)
+		return err
+	})
+	proposed := slices.DeleteFunc(ballots.Transactions, func(tx founding.Transaction) bool {
+		return !slices.ContainsFunc(tx.Writes, func(w founding.Write) bool { return w.Map == tables.Proposals })
+	})
+	if ballots.UpTo != last || len(proposed) != len(want) {
+		t.Errorf("during the recovery, got %d proposals up to %d, want %d up to %d", len(proposed), ballots.UpTo, len(want), last)
+	}
 	s.reopen()
 	s.allCommitted()
 	got := proposals(s)
@@ -331,5 +349,44 @@ func TestFeedOfGovernanceReadsOnlyItsTransactions(t *testing.T) {
 	})
 	if !page.Complete || len(withProposals) != len(got) {
 		t.Errorf("the page has %d transactions with proposals, and is complete: %t. Want all %d", len(withProposals), page.Complete, len(got))
+	}
+}
+
+// A primary with bad code records a list of governance that leaves transactions out.
+func TestAuditFindsWhatTheListOfGovernanceHides(t *testing.T) {
+	tier.Check(t)
+	t.Parallel()
+	prefix := segment.PrefixOf(tables.ListVersion)
+	for name, forge := range map[string]func(*kv.Tx, segment.Ref){
+		"a segment without terms": func(tx *kv.Tx, ref segment.Ref) {
+			ref.Head = segment.Pointer{}
+			tx.Put(tables.ListSegments, prefix.KeyOf(ref), ref.Append(nil))
+		},
+		"another salt": func(tx *kv.Tx, _ segment.Ref) { tx.Put(tables.ListSegments, prefix[:], make([]byte, 32)) },
+		"a segment for the future": func(tx *kv.Tx, _ segment.Ref) {
+			ref := segment.Ref{Range: segment.Range{From: 5000, To: 6000}}
+			tx.Put(tables.ListSegments, prefix.KeyOf(ref), ref.Append(nil))
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			s := newService(t)
+			s.app, s.leafLength = indexedApp("1", new(atomic.Int64)), 16
+			s.launch(s.startCommand(), s.directories())
+			s.open()
+			s.putValues("v", 40)
+			s.recorded(2)
+			testkit.NoError(t, s.RogueWrite(func(tx *kv.Tx) error {
+				forge(tx, segment.ReadDirectory(tx, tables.ListSegments, prefix).Refs[0])
+				return nil
+			}))
+			s.allCommitted()
+			testkit.NoError(t, s.stop())
+			_, report, err := governance.Directory(t.Context(), ledgercheck.Inspect, s.path("ledger"))
+			testkit.NoError(t, err)
+			if len(report.Findings) == 0 || report.Findings[0].Table != tables.ListSegments || report.Findings[0].Kind != governance.Violation {
+				t.Errorf("got the findings %+v, want a violation in the list", report.Findings)
+			}
+		})
 	}
 }

@@ -105,6 +105,8 @@ var afterRecovery = map[string]string{
 	tables.Idempotency:              "it is private, and a row only replays a response to its own caller",
 	tables.IndexSegments:            "it is private, and decides only what searches and feeds find; the threat model names the limit",
 	tables.IndexBlocks:              "nodes read its blocks only from the ledger, by their digests",
+	tables.ListSegments:             "a forged row only hides a vote, which members' checks take for a doubt, and which an audit finds",
+	tables.ListBlocks:               "nodes read its blocks only from the ledger, by their digests",
 	tables.Notes:                    "no node acts on it, and readers check members' signatures",
 	tables.CIKeys:                   "such a key signs only notes, and the member's signature is checked at each use",
 	tables.CCFSnapshotStatus:        "only CCF's nodes use it",

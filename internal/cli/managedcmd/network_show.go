@@ -21,7 +21,7 @@ func newNetworkShow(env *command.Env) *cobra.Command {
 		Use:   "show [NAME]",
 		Short: "Show a network",
 		Long: "Shows a network: state, addresses, nodes, what a reboot would mean now, and\nactions that someone must take.\n" +
-			"It also asks the network who can read its private data, for at most 3 seconds.\n\n" + azureCLIHelp,
+			"It also asks the network who can read its private data.\n\n" + azureCLIHelp,
 		Example: "  synod network show bank\n  synod network show bank -o json",
 		Args:    command.Args(cobra.MaximumNArgs(1)),
 	}

@@ -33,8 +33,21 @@ func (h *History) Ballots(ctx context.Context, after, to synod.SeqNo) (*founding
 		return nil, err
 	}
 	page := &founding.Ballots{Transactions: []founding.Transaction{}, UpTo: after}
+	var listed []synod.SeqNo // the next transactions of governance, if the list has them
 	for read, found := 0, 0; page.UpTo < to && read < ballotsReadMax && found < ballotsFoundMax; {
-		entries, err := h.entries(page.UpTo+1, to)
+		if len(listed) == 0 {
+			listed = h.skipToBallots(ctx, page, to)
+		}
+		last := to
+		if len(listed) > 0 {
+			page.UpTo = listed[0] - 1
+			last = listed[0]
+			listed = listed[1:]
+		}
+		if page.UpTo == to {
+			break
+		}
+		entries, err := h.entries(page.UpTo+1, last)
 		if errors.Is(err, ledger.ErrNotFound) {
 			err = laterError(fmt.Sprintf("this node lacks the ledger file with entry %d", page.UpTo+1))
 		}
@@ -52,6 +65,20 @@ func (h *History) Ballots(ctx context.Context, after, to synod.SeqNo) (*founding
 		}
 	}
 	return page, nil
+}
+
+// skipToBallots returns the next transactions that may have ballots. If the list of governance names none, it moves the page
+// behind the part that the list has covered. A forged list can only hide ballots, as the host can anyway.
+func (h *History) skipToBallots(ctx context.Context, page *founding.Ballots, to synod.SeqNo) []synod.SeqNo {
+	list := h.list.Load()
+	if list == nil {
+		return nil
+	}
+	listed, upTo, err := (*list)(ctx, []string{tables.GovPrefix, tables.Foundings}, page.UpTo+1, to)
+	if err == nil && len(listed) == 0 {
+		page.UpTo = upTo
+	}
+	return listed
 }
 
 // writesOfGovernance leaves out a signed request that has changed nothing else, such as a keeper's report.

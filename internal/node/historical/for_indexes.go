@@ -5,9 +5,7 @@ import (
 	"errors"
 
 	"synod"
-	"synod/internal/consensus/apply"
 	"synod/internal/store/kv"
-	"synod/internal/store/tables"
 )
 
 // The methods in this file implement indexing.Ledger. Their errors are those of explain.
@@ -36,21 +34,20 @@ func (h *History) Scan(from, to synod.SeqNo, private bool, want func(mapName str
 	return entries[len(entries)-1].TxID.SeqNo, nil
 }
 
-// IndexBlock returns the block of an index that a transaction has stored. check has to authenticate the block: this
-// function reads no signature, so a former node could have written it.
-func (h *History) IndexBlock(seqno synod.SeqNo, check func([]byte) error) ([]byte, error) {
+// IndexBlock returns the block of an index that a transaction has stored in a table. check has to authenticate the block:
+// this function reads no signature, so a former node could have written it.
+func (h *History) IndexBlock(table string, seqno synod.SeqNo, check func([]byte) error) ([]byte, error) {
 	entries, err := h.entries(seqno, seqno)
 	if err != nil {
 		return nil, h.explain(err)
 	}
-	secret, err := h.secretAt(seqno)
-	if err != nil {
-		return nil, h.explain(err)
+	maps, err := kv.DecodeDomain(entries[0].PublicMaps, true)
+	if !isPublic(table) {
+		maps, err = h.private(entries[0])
 	}
-	written, err := apply.Open(entries[0], secret)
 	var block []byte
 	if err == nil {
-		block, err = blockIn(written)
+		block, err = blockIn(maps, table)
 	}
 	if err == nil {
 		err = check(block)
@@ -61,9 +58,9 @@ func (h *History) IndexBlock(seqno synod.SeqNo, check func([]byte) error) ([]byt
 	return block, nil
 }
 
-func blockIn(written *kv.WriteSet) ([]byte, error) {
-	for _, m := range written.Maps {
-		if m.Name == tables.IndexBlocks && len(m.Writes) == 1 {
+func blockIn(maps []kv.MapWrites, table string) ([]byte, error) {
+	for _, m := range maps {
+		if m.Name == table && len(m.Writes) == 1 {
 			return bytes.Clone(m.Writes[0].Value), nil // it is kept, but the rest of the entry is not
 		}
 	}

@@ -10,14 +10,14 @@ import (
 
 // List is the list of the transactions of governance. It returns some of the committed transactions from..to that have
 // written one of the maps, in ascending order. It has left out none up to upTo, which is at least from unless there is
-// an error. [tables.IsListed] says which maps it knows. tables.GovPrefix stands for all tables of governance.
+// an error. During a recovery, it knows only what is recorded, and upTo can be below from. For the maps, see [tables.ListTerms].
 type List func(ctx context.Context, maps []string, from, to synod.SeqNo) (found []synod.SeqNo, upTo synod.SeqNo, err error)
 
 // UseList lets feeds of listed maps skip all other transactions.
 func (h *History) UseList(list List) { h.list.Store(&list) }
 
-// listFor returns the list if it knows all the maps of a feed, and otherwise nil. During a recovery, the node
-// cannot read the list, which is private.
+// listFor returns the list if it knows all the maps of a feed, and otherwise nil. During a recovery, nothing
+// has authenticated the list.
 func (h *History) listFor(maps []string) List {
 	list := h.list.Load()
 	if list == nil || h.cfg.Hidden() || slices.ContainsFunc(maps, func(name string) bool { return !tables.IsListed(name) }) {

@@ -124,7 +124,7 @@ func (h *History) writes(e *ledger.Entry, decrypt bool, want func(string) bool) 
 		if err != nil {
 			return nil, err
 		}
-		found = append(found, private...)
+		found = append(found, forApplications(private)...)
 	}
 	kept := found[:0]
 	for _, m := range found {
@@ -144,6 +144,5 @@ func (h *History) private(e *ledger.Entry) ([]kv.MapWrites, error) {
 	if err != nil {
 		return nil, err
 	}
-	maps, err := kv.DecodeDomain(text, false)
-	return forApplications(maps), err
+	return kv.DecodeDomain(text, false)
 }

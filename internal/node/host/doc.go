@@ -5,7 +5,7 @@
 //
 // Indexes run on the goroutine that commits. Key indexes with a version are recorded in the ledger, by package
 // indexing, and so is the list of the transactions of governance. A key index without a version is built after each
-// start, in files of package keyindex; package indexing searches what it has not reached. Each of these has a goroutine.
+// start, in files of package keyindex. Each of these has a goroutine.
 //
 // Reading order: host.go, proof.go, index.go, keysearch.go, governance.go, recorded.go, keyfeed.go.
 package host

@@ -25,17 +25,17 @@ func (h *Host) ListGovernance() {
 	defer h.mu.Unlock()
 	list := h.startIndex(indexing.Definition{
 		Name:    "transactions of governance",
-		Version: "governance 1",
+		Version: tables.ListVersion,
 		Reads:   tables.IsListed,
 		Terms: func(_ synod.TxID, w kv.MapWrites, add func([]byte)) {
-			add([]byte(w.Name))
-			if tables.IsOfGovernance(w.Name) {
-				add([]byte(tables.GovPrefix))
+			for _, term := range tables.ListTerms(w.Name) {
+				add([]byte(term))
 			}
 		},
 	}, 0)
 	h.Past.UseList(func(ctx context.Context, maps []string, from, to synod.SeqNo) ([]synod.SeqNo, synod.SeqNo, error) {
 		q := indexing.Query{Range: segment.Range{From: from, To: to}, Limit: listedPage, Patience: listPatience}
+		q.OnlyRecorded = h.Past.Hidden() // the node cannot verify the other transactions yet
 		for _, name := range maps {
 			q.Terms = append(q.Terms, []byte(name))
 		}

@@ -22,42 +22,32 @@ const indexesMax = 64
 
 // index is an installed index.
 type index struct {
-	stop   func()
-	upTo   func() (synod.SeqNo, error)
-	keys   *keyindex.Index // nil unless the node has the content in files
-	search *keySearch      // nil unless it is a declared key index
+	stop func()
+	upTo func() (synod.SeqNo, error)
+	keys *keyindex.Index // nil unless the node has the content in files
 }
 
 // InstallIndexes installs the indexes that an application has declared.
 func (h *Host) InstallIndexes(a *app.App) error {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	var recorded, others []app.Index
+	var recorded []app.Index
 	for _, ix := range a.Indexes() {
 		err := h.admit(ix)
 		if err != nil {
 			return err
 		}
-		h.Past.NoteIndex()
+		// A function without a version may rely on getting each write once, and in order.
 		if ix.Version == "" {
-			others = append(others, ix)
 			h.indexes[ix.Name] = h.follow(ix)
-		} else {
-			recorded = append(recorded, ix)
-			h.indexes[ix.Name] = index{stop: func() {}}
+			continue
 		}
+		recorded = append(recorded, ix)
+		h.indexes[ix.Name] = index{stop: func() {}} // holds the name
 	}
-	for _, group := range [][]app.Index{recorded, others} {
-		searches := h.searchKeys(group)
-		for _, ix := range group {
-			installed := h.indexes[ix.Name]
-			installed.search = searches[ix.Name]
-			if ix.Version != "" {
-				installed.upTo = installed.search.index.Ready
-			}
-			h.indexes[ix.Name] = installed
-			ix.AttachSearch(installed.search)
-		}
+	for i, search := range h.searchKeys(recorded) {
+		h.indexes[recorded[i].Name] = index{stop: func() { search.uninstalled.Store(true) }, upTo: search.index.Ready}
+		recorded[i].AttachSearch(search)
 	}
 	return nil
 }
@@ -171,9 +161,6 @@ func (h *Host) UninstallIndex(name string) bool {
 		return false
 	}
 	ix.stop()
-	if ix.search != nil {
-		ix.search.uninstalled.Store(true)
-	}
 	if ix.keys != nil {
 		ix.keys.Close()
 	}

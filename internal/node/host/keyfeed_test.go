@@ -45,8 +45,7 @@ func TestIndexIsCompleteAfterALongPause(t *testing.T) {
 		}
 		return [][]byte{w.Key}
 	})
-	// Installed alone, the index has only its files. Otherwise a search would read the ledger during the pause.
-	if err := h.InstallIndex(a.Indexes()[0]); err != nil {
+	if err := h.InstallIndexes(a); err != nil {
 		t.Fatal(err)
 	}
 	write := func(key string) synod.SeqNo {

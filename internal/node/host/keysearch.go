@@ -26,9 +26,9 @@ const (
 	termOfPanic = 'p'
 )
 
-// searchKeys makes one index for several key indexes, so that the node reads each transaction once for all. It returns
-// a search for each. Either all of them have a version, or none. The caller holds mu.
-func (h *Host) searchKeys(declared []app.Index) map[string]*keySearch {
+// searchKeys makes one index for several key indexes, so that the node reads each transaction once for all. It sorts
+// them by name, and returns a search for each. The caller holds mu.
+func (h *Host) searchKeys(declared []app.Index) (searches []*keySearch) {
 	if len(declared) == 0 {
 		return nil
 	}
@@ -49,15 +49,13 @@ func (h *Host) searchKeys(declared []app.Index) map[string]*keySearch {
 	for _, ix := range declared {
 		names = append(names, ix.Name)
 		def.Private = def.Private || !tables.Access(ix.Map).Public
-		if ix.Version != "" {
-			def.Version += fmt.Sprintf("%q %q %q\n", ix.Name, ix.Map, ix.Version)
-		}
+		def.Version += fmt.Sprintf("%q %q %q\n", ix.Name, ix.Map, ix.Version)
 	}
 	def.Name = strings.Join(names, ", ")
 	shared := h.startIndex(def, h.IndexMemory)
-	searches := map[string]*keySearch{}
-	for i, ix := range declared {
-		searches[ix.Name] = &keySearch{index: shared, position: byte(i)} //nolint:gosec // below indexesMax
+	h.Past.NoteIndex()
+	for i := range declared {
+		searches = append(searches, &keySearch{index: shared, position: byte(i)}) //nolint:gosec // below indexesMax
 	}
 	return searches
 }

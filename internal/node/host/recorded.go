@@ -12,8 +12,7 @@ import (
 	"synod/internal/store/kv"
 )
 
-// startIndex makes an index. If it has a version, it follows the commits and records segments until Close. The caller
-// holds mu.
+// startIndex makes an index, which follows the commits and records segments until Close. The caller holds mu.
 func (h *Host) startIndex(def indexing.Definition, memory int64) *indexing.Index {
 	ix := indexing.New(def, indexing.Config{
 		Ledger: h.Past, Store: h.Store, Committed: h.Replica.Committed, Memory: int(memory), LeafLength: h.LeafLength,
@@ -22,12 +21,9 @@ func (h *Host) startIndex(def indexing.Definition, memory int64) *indexing.Index
 		Submit:    func(tx *kv.Tx) (synod.TxID, error) { return h.Replica.Submit(apply.Prepare(tx, [32]byte{})) },
 		Await:     h.await,
 	})
-	if def.Version == "" {
-		return ix
-	}
 	ctx, cancel := context.WithCancel(context.Background())
 	h.stops = append(h.stops, cancel)
-	// Goroutine: one for each such index. Close ends it, and waits.
+	// Goroutine: one for each index. Close ends it, and waits.
 	h.running.Go(func() { ix.Run(ctx) })
 	return ix
 }

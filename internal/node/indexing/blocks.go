@@ -71,5 +71,5 @@ func (ix *Index) block(at segment.Pointer) ([]byte, error) {
 
 // readBlock implements segment.Get for merges, which need each block once.
 func (ix *Index) readBlock(at segment.Pointer) ([]byte, error) {
-	return ix.cfg.Ledger.IndexBlock(at.SeqNo, at.Check)
+	return ix.cfg.Ledger.IndexBlock(ix.blockTable, at.SeqNo, at.Check)
 }

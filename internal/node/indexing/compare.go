@@ -12,7 +12,7 @@ import (
 // a sample, so it finds most changes, but not all.
 //
 // compare returns false if it could not read the sample, as on a node that still fetches its files.
-func (r *recorder) compare(ctx context.Context, d directory) (done bool) {
+func (r *recorder) compare(ctx context.Context, d segment.Directory) (done bool) {
 	leaf, err := r.newestLeaf(d)
 	if err != nil || leaf == nil {
 		return err == nil
@@ -33,15 +33,15 @@ func (r *recorder) compare(ctx context.Context, d directory) (done bool) {
 }
 
 // newestLeaf returns the newest leaf with terms, or nil.
-func (r *recorder) newestLeaf(d directory) (*segment.Segment, error) {
-	refs := d.refs
+func (r *recorder) newestLeaf(d segment.Directory) (*segment.Segment, error) {
+	refs := d.Refs
 	for len(refs) > 0 {
 		last := refs[len(refs)-1]
 		if !last.HasTerms() {
 			refs = refs[:len(refs)-1]
 			continue
 		}
-		s, err := segment.Open(d.salt, last, r.readBlock)
+		s, err := segment.Open(d.Salt, last, r.readBlock)
 		if err != nil || last.Level == 0 {
 			return s, err
 		}

@@ -7,7 +7,7 @@
 //   - from memory, where each node keeps what is not recorded yet, or
 //   - from the transactions themselves. The node then keeps the result in memory.
 //
-// The primary records new ranges, and also those that an earlier release has left. Segments are ordinary private
+// The primary records new ranges, and also those that an earlier release has left. Segments are ordinary
 // transactions, so every join, recovery, backup and restore brings them along.
 //
 // Invariants:
@@ -20,5 +20,5 @@
 // Goroutines: [Index.Run] records segments. New writes arrive on the goroutine that commits, and searches run on the
 // caller's. docs/internals/decisions/026-indexes-in-the-ledger.md has the reasons.
 //
-// Reading order: index.go, directory.go, recent.go, search.go, walk.go, scan.go, blocks.go, record.go, job.go, compare.go.
+// Reading order: index.go, recent.go, search.go, walk.go, scan.go, blocks.go, progress.go, ready.go, record.go, job.go, compare.go.
 package indexing

@@ -2,7 +2,6 @@ package indexing
 
 import (
 	"context"
-	"crypto/sha256"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -13,6 +12,7 @@ import (
 	"synod/internal/base/ctxtime"
 	"synod/internal/store/kv"
 	"synod/internal/store/segment"
+	"synod/internal/store/tables"
 )
 
 const (
@@ -32,7 +32,7 @@ const (
 type Definition struct {
 	Name string // for messages
 	// Version stands for the behaviour of Terms. The index uses the segments that any node has recorded under the same
-	// version. Without one, it records nothing, and reads only the transactions that searches ask for.
+	// version.
 	Version string
 	// Private is set if Reads accepts a private map. Otherwise nothing is decrypted.
 	Private bool
@@ -46,8 +46,8 @@ type Ledger interface {
 	// Scan verifies at least one of the transactions from..to, passes on their writes to the wanted maps, and returns
 	// the last one. private says whether a wanted map can be private.
 	Scan(from, to synod.SeqNo, private bool, want func(mapName string) bool, visit func(synod.TxID, kv.MapWrites)) (synod.SeqNo, error)
-	// IndexBlock returns the block that a transaction has stored, if check accepts it.
-	IndexBlock(seqno synod.SeqNo, check func([]byte) error) ([]byte, error)
+	// IndexBlock returns the block that a transaction has stored in a table, if check accepts it.
+	IndexBlock(table string, seqno synod.SeqNo, check func([]byte) error) ([]byte, error)
 	// Holds returns an error if the node lacks the file with a transaction.
 	Holds(synod.SeqNo) error
 	// Skipped returns the snapshot of the last catch-up. What the node has learned before that must be forgotten.
@@ -77,9 +77,14 @@ type Config struct {
 type Index struct {
 	def    Definition
 	cfg    Config
-	prefix [prefixSize]byte // of its rows
-	recent *recent
-	blocks *blockCache
+	prefix segment.Prefix
+	// These tables have its rows. Those of the list of governance are public, so that an audit can check it.
+	segmentTable, blockTable string
+
+	recent    *recent
+	blocks    *blockCache
+	progress  progress
+	readiness readiness
 	// scanning has one place. Searches for the same range would otherwise all read it.
 	scanning chan struct{}
 	// differs is set when a recorded segment is not what def.Terms returns.
@@ -92,17 +97,21 @@ func New(def Definition, cfg Config) *Index {
 	if cfg.LeafLength == 0 {
 		cfg.LeafLength = leafLength
 	}
-	digest := sha256.Sum256([]byte("segments 1\x00" + def.Version))
-	return &Index{
-		def: def, cfg: cfg, prefix: [prefixSize]byte(digest[:prefixSize]), scanning: make(chan struct{}, 1),
+	ix := &Index{
+		def: def, cfg: cfg, prefix: segment.PrefixOf(def.Version), scanning: make(chan struct{}, 1),
 		recent: &recent{limit: cfg.Memory / 4 * 3, pieceLength: max(cfg.LeafLength/4, 1), skipped: cfg.Ledger.Skipped},
 		blocks: newBlockCache(cfg.Memory / 4),
 	}
+	ix.segmentTable, ix.blockTable = tables.IndexSegments, tables.IndexBlocks
+	if def.Version == tables.ListVersion {
+		ix.segmentTable, ix.blockTable = tables.ListSegments, tables.ListBlocks
+	}
+	return ix
 }
 
-// Run follows the commits and records segments, until ctx ends. Call it once, and only for an index with a version.
+// Run follows the commits and records segments, until ctx ends. Call it once.
 func (ix *Index) Run(ctx context.Context) {
-	// Until the private maps are back, commits do not report the writes to them, and the store lacks the segments.
+	// Until the private maps are back, commits do not report the writes to them, and the ledger is not authenticated.
 	for ix.cfg.Ledger.Hidden() && ctx.Err() == nil {
 		_ = ctxtime.Sleep(ctx, lookEvery/10)
 	}
@@ -123,57 +132,21 @@ func (ix *Index) committed(id synod.TxID, w kv.MapWrites) {
 
 // extract adds the terms of a transaction's writes to one map.
 func (ix *Index) extract(id synod.TxID, w kv.MapWrites, to *segment.Postings) {
-	ix.def.Terms(id, w, func(term []byte) { to.Add(shorten(term), id.SeqNo) })
-}
-
-// shorten returns the form in which the index stores a term. It replaces the end of a long term by a digest. Only
-// such a term has termMax bytes.
-func shorten(term []byte) []byte {
-	const kept = 8
-	const termMax = kept + sha256.Size
-	if len(term) < termMax {
-		return term
-	}
-	digest := sha256.Sum256(term)
-	return append(term[:kept:kept], digest[:]...)
+	ix.def.Terms(id, w, func(term []byte) { to.Add(segment.Shorten(term), id.SeqNo) })
 }
 
 // ErrDiffers is the error of an index whose code has changed while its version has not.
 var ErrDiffers = errors.New("this node extracts other keys from a transaction than the nodes that have recorded the index. " +
 	"After each change of an index's function, give the index a new version")
 
-// Ready returns the last transaction up to which any search needs little time. The error is the reason if it cannot advance.
-func (ix *Index) Ready() (synod.SeqNo, error) {
-	committed := ix.cfg.Committed().SeqNo
-	d, err := ix.directory()
-	if err != nil {
-		return 0, err
-	}
-	if committed > 0 {
-		err = ix.cfg.Ledger.Holds(1)
-	}
-	if err != nil {
-		return 0, err
-	}
-	unread := synod.SeqNo(0)
-	for _, gap := range d.gaps(segment.Range{From: 1, To: committed}) {
-		for _, hole := range ix.recent.holes(gap) {
-			unread += hole.Len()
-			if unread > 2*ix.cfg.LeafLength {
-				return hole.From - 1, nil
-			}
-		}
-	}
-	return committed, nil
-}
-
 // directory returns the segments that the service has committed.
-func (ix *Index) directory() (directory, error) {
-	if ix.differs.Load() {
-		return directory{}, ErrDiffers
-	}
-	if ix.def.Version == "" {
-		return directory{}, nil
+func (ix *Index) directory() (segment.Directory, error) {
+	switch {
+	case !ix.differs.Load():
+	case ix.def.Version == tables.ListVersion: // a former primary has forged it, and members must still see the history
+		return segment.Directory{}, nil
+	default:
+		return segment.Directory{}, ErrDiffers
 	}
 	for {
 		tx, err := ix.cfg.Store.BeginAt(ix.cfg.Store.Compacted().SeqNo)
@@ -181,9 +154,9 @@ func (ix *Index) directory() (directory, error) {
 			continue
 		}
 		if err != nil {
-			return directory{}, fmt.Errorf("read the segments of an index: %w", err)
+			return segment.Directory{}, fmt.Errorf("read the segments of an index: %w", err)
 		}
-		d := readDirectory(tx, ix.prefix)
+		d := segment.ReadDirectory(tx, ix.segmentTable, ix.prefix)
 		tx.Release()
 		return d, nil
 	}

@@ -85,6 +85,7 @@ func searchRandomly(t *testing.T, random *rand.Rand) {
 			catchUp(w, nodes, term())
 		default:
 			q := Query{Terms: [][]byte{[]byte(term()), []byte(term())}[:1+random.IntN(2)], Limit: random.IntN(4), Descending: random.IntN(2) == 0}
+			q.Patience = time.Duration(random.IntN(2))
 			a, b := seqno(), seqno()
 			q.Range = segment.Range{From: min(a, b), To: max(a, b)}
 			w.check(n, q)
@@ -96,10 +97,10 @@ func searchRandomly(t *testing.T, random *rand.Rand) {
 	w.commit()
 	last.recorder.work(t.Context())
 	d := testkit.Must(last.directory())
-	gaps := d.gaps(w.all("").Range)
-	hasParent := slices.ContainsFunc(d.refs, func(ref segment.Ref) bool { return ref.Level > 0 })
+	gaps := d.Gaps(w.all("").Range)
+	hasParent := slices.ContainsFunc(d.Refs, func(ref segment.Ref) bool { return ref.Level > 0 })
 	if len(gaps) > 1 || len(gaps) == 1 && gaps[0].Len() >= leaf || !hasParent {
-		t.Errorf("at the end, got the gaps %v and the segments %v, want at most a short gap, and a parent", gaps, d.refs)
+		t.Errorf("at the end, got the gaps %v and the segments %v, want at most a short gap, and a parent", gaps, d.Refs)
 	}
 	w.scanned = 0
 	w.wantRight(start(), w.all("t0"))
@@ -126,6 +127,13 @@ func catchUp(w *world, nodes []*testNode, term string) {
 func (w *world) check(n *testNode, q Query) {
 	w.t.Helper()
 	got, err := n.Search(w.t.Context(), q)
+	for tries := 0; errors.Is(err, errImpatient) && len(q.Terms) == 1 && tries < 5000; tries++ {
+		got, err = n.Search(w.t.Context(), q)
+	}
+	if errors.Is(err, errImpatient) && len(q.Terms) > 1 { // a feed goes on with the rest instead
+		q.Patience = 0
+		got, err = n.Search(w.t.Context(), q)
+	}
 	want := w.want(q)
 	if err == nil && slices.Equal(got.Found, want) {
 		return
@@ -154,7 +162,7 @@ func TestSearchAfterAStartCostsNoMoreInAnOldLedger(t *testing.T) {
 			t.Errorf("the primary has read %d transactions again, want at most the first", w.scanned)
 		}
 		n := w.node("1", leaf)
-		segments := len(testkit.Must(n.directory()).refs)
+		segments := len(testkit.Must(n.directory()).Refs)
 		w.scanned, w.blocks = 0, 0
 		w.wantRight(n, w.all("own3"))
 		// A search reads a head and a block of each segment without a parent, and of one path down.
@@ -255,7 +263,7 @@ func TestLargeTransactionsAreRecordedEarly(t *testing.T) {
 	w.commit()
 	n.recorder.work(t.Context())
 	d := testkit.Must(n.directory())
-	if len(d.refs) == 0 {
+	if len(d.Refs) == 0 {
 		t.Fatal("nothing is recorded")
 	}
 	w.blocks = 0

@@ -8,7 +8,6 @@ import (
 	"synod"
 	"synod/internal/store/kv"
 	"synod/internal/store/segment"
-	"synod/internal/store/tables"
 )
 
 // uncommittedMax is the size of blocks after which a job waits for their commit, in bytes. A large merge would
@@ -23,14 +22,14 @@ var errOvertaken = errors.New("the primary has changed")
 type job struct {
 	ix          *Index
 	ctx         context.Context
-	before      directory
+	before      segment.Directory
 	salt        segment.Salt
 	epoch       uint64 // of the store
 	uncommitted int
 }
 
-func (r *recorder) newJob(ctx context.Context, d directory) *job {
-	j := &job{ix: r.Index, ctx: ctx, before: d, salt: d.salt, epoch: r.cfg.Store.Epoch()}
+func (r *recorder) newJob(ctx context.Context, d segment.Directory) *job {
+	j := &job{ix: r.Index, ctx: ctx, before: d, salt: d.Salt, epoch: r.cfg.Store.Epoch()}
 	if j.salt == (segment.Salt{}) {
 		_, _ = rand.Read(j.salt[:]) // never fails
 	}
@@ -59,8 +58,8 @@ func (j *job) submit(change func(*kv.Tx) error) (synod.TxID, error) {
 // put implements segment.Put. Each block replaces the one before in the store, so only the ledger grows.
 func (j *job) put(block []byte) (synod.SeqNo, error) {
 	id, err := j.submit(func(tx *kv.Tx) error {
-		tx.Has(tables.IndexBlocks, j.ix.prefix[:])
-		tx.Put(tables.IndexBlocks, j.ix.prefix[:], block)
+		tx.Has(j.ix.blockTable, j.ix.prefix[:])
+		tx.Put(j.ix.blockTable, j.ix.prefix[:], block)
 		return nil
 	})
 	j.uncommitted += len(block)
@@ -73,22 +72,22 @@ func (j *job) put(block []byte) (synod.SeqNo, error) {
 
 // finish adds the row of the segment in the place of its children's rows, and waits for the commit.
 func (j *job) finish(ref segment.Ref, children []segment.Ref) error {
-	prefix := j.ix.prefix
+	prefix, segments := j.ix.prefix, j.ix.segmentTable
 	id, err := j.submit(func(tx *kv.Tx) error {
 		// The job has begun with the committed rows. An earlier primary may have ordered more.
-		if !readDirectory(tx, prefix).equal(j.before) {
+		if !segment.ReadDirectory(tx, segments, prefix).Equal(j.before) {
 			return errOvertaken
 		}
-		if j.salt != j.before.salt {
-			tx.Put(tables.IndexSegments, prefix[:], j.salt[:])
+		if j.salt != j.before.Salt {
+			tx.Put(segments, prefix[:], j.salt[:])
 		}
-		if tx.Has(tables.IndexBlocks, prefix[:]) {
-			tx.Delete(tables.IndexBlocks, prefix[:])
+		if tx.Has(j.ix.blockTable, prefix[:]) {
+			tx.Delete(j.ix.blockTable, prefix[:])
 		}
 		for _, child := range children {
-			tx.Delete(tables.IndexSegments, keyOf(prefix, child))
+			tx.Delete(segments, prefix.KeyOf(child))
 		}
-		tx.Put(tables.IndexSegments, keyOf(prefix, ref), ref.Append(nil))
+		tx.Put(segments, prefix.KeyOf(ref), ref.Append(nil))
 		return nil
 	})
 	if err != nil {

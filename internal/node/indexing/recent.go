@@ -63,8 +63,8 @@ func (m *recent) openAt(from synod.SeqNo) {
 func (m *recent) begin(from synod.SeqNo) {
 	m.lock()
 	defer m.mu.Unlock()
-	m.openAt(max(from, m.since+1))
-	// A search can have read a transaction that was committed since the caller chose from.
+	m.openAt(max(from, m.since+1, m.added+1)) // commits can have come since the caller chose from
+	// A search can have read them too.
 	for _, p := range m.pieces {
 		m.open.From = max(m.open.From, p.To+1)
 	}
@@ -75,6 +75,7 @@ func (m *recent) add(seqno synod.SeqNo, extract func(*segment.Postings)) {
 	m.lock()
 	defer m.mu.Unlock()
 	if m.open == nil || seqno < m.open.From {
+		m.added = seqno
 		return
 	}
 	isFull := seqno-m.open.From >= m.pieceLength || m.open.size() > m.limit/8
@@ -169,6 +170,13 @@ func (m *recent) holesLocked(r segment.Range) (holes []segment.Range) {
 		r.From = around.To + 1
 	}
 	return holes
+}
+
+// hasRoom reports whether a further piece is unlikely to push out another.
+func (m *recent) hasRoom() bool {
+	m.lock()
+	defer m.mu.Unlock()
+	return m.size < m.limit/4*3
 }
 
 // forget drops the pieces that segments have replaced.

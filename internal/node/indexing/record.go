@@ -23,6 +23,10 @@ type recorder struct {
 	written int64       // Store.Written when that segment was recorded
 	said    string      // the last error in the log
 
+	// A merge that has failed after it began to write is repeated after a growing pause.
+	mergePause time.Duration
+	mergeAfter time.Time
+
 	compared   bool // see compare
 	comparedAt time.Time
 
@@ -58,11 +62,14 @@ func (r *recorder) step(ctx context.Context) (more bool, _ error) {
 		r.comparedAt = time.Now()
 		r.compared = r.compare(ctx, d)
 	}
-	if r.differs.Load() || !r.cfg.MayRecord() {
+	if r.differs.Load() {
 		return false, nil
 	}
-	for _, children := range d.mergeable() {
-		if !slices.Contains(r.unmerged, children[0].From) {
+	if !r.cfg.MayRecord() {
+		return r.readAhead(ctx, d), nil
+	}
+	for _, children := range mergeable(d) {
+		if time.Now().After(r.mergeAfter) && !slices.Contains(r.unmerged, children[0].From) {
 			return r.merge(ctx, d, children)
 		}
 	}
@@ -74,12 +81,12 @@ func (r *recorder) step(ctx context.Context) (more bool, _ error) {
 }
 
 // noteNewest frees the memory of what any primary has recorded since the last call.
-func (r *recorder) noteNewest(d directory) {
-	if len(d.refs) == 0 || d.refs[len(d.refs)-1].To == r.newest {
+func (r *recorder) noteNewest(d segment.Directory) {
+	if len(d.Refs) == 0 || d.Refs[len(d.Refs)-1].To == r.newest {
 		return
 	}
-	recorded := segment.Range{From: 1, To: d.refs[len(d.refs)-1].To}
-	gaps := d.gaps(recorded)
+	recorded := segment.Range{From: 1, To: d.Refs[len(d.Refs)-1].To}
+	gaps := d.Gaps(recorded)
 	if len(gaps) > 0 {
 		recorded.From = gaps[len(gaps)-1].To + 1
 	}
@@ -90,12 +97,12 @@ func (r *recorder) noteNewest(d directory) {
 
 // nextLeaf returns the range of the next leaf. Searches need new transactions most, so it takes the newest gap, and
 // the end of a long one.
-func (r *recorder) nextLeaf(d directory) (segment.Range, bool) {
+func (r *recorder) nextLeaf(d segment.Directory) (segment.Range, bool) {
 	committed := r.cfg.Committed().SeqNo
 	length := r.cfg.LeafLength
 	hasGrown := r.cfg.Store.Written()-r.written >= leafBytes
-	for _, gap := range slices.Backward(d.gaps(segment.Range{From: 1, To: committed})) {
-		for _, part := range slices.Backward(without(gap, r.unreadable)) {
+	for _, gap := range slices.Backward(d.Gaps(segment.Range{From: 1, To: committed})) {
+		for _, part := range slices.Backward(gap.Without(r.unreadable)) {
 			if part.To == committed && part.Len() < length && !hasGrown {
 				continue
 			}
@@ -109,7 +116,7 @@ func (r *recorder) nextLeaf(d directory) (segment.Range, bool) {
 }
 
 // recordLeaf records a range, or its beginning if the terms of all would need too much memory.
-func (r *recorder) recordLeaf(ctx context.Context, d directory, next segment.Range) (more bool, _ error) {
+func (r *recorder) recordLeaf(ctx context.Context, d segment.Directory, next segment.Range) (more bool, _ error) {
 	job := r.newJob(ctx, d)
 	postings := &segment.Postings{}
 	done := segment.Range{From: next.From, To: next.From - 1}
@@ -166,8 +173,21 @@ func (r *recorder) noteFailure() {
 	}
 }
 
+// mergeable returns each list of segments that could get a parent, the newest first.
+func mergeable(d segment.Directory) (lists [][]segment.Ref) {
+	for i := 0; i+segment.FanIn <= len(d.Refs); i++ {
+		children := d.Refs[i : i+segment.FanIn]
+		if children[0].Level < levelMax && segment.Adjacent(children) {
+			lists = append(lists, children)
+			i += segment.FanIn - 1
+		}
+	}
+	slices.Reverse(lists)
+	return lists
+}
+
 // merge records the parent of some segments.
-func (r *recorder) merge(ctx context.Context, d directory, children []segment.Ref) (more bool, _ error) {
+func (r *recorder) merge(ctx context.Context, d segment.Directory, children []segment.Ref) (more bool, _ error) {
 	job := r.newJob(ctx, d)
 	// A merge that fails on its way leaves blocks in the ledger, and would do so at each attempt.
 	for _, child := range children {
@@ -181,6 +201,12 @@ func (r *recorder) merge(ctx context.Context, d directory, children []segment.Re
 	ref, err := segment.Merge(job.salt, children, r.readBlock, job.put)
 	if err == nil {
 		err = job.finish(ref, children)
+	}
+	if err == nil {
+		r.mergePause = 0
+	} else if !errors.Is(err, errOvertaken) { // the host can fail a read that has just worked
+		r.mergePause = max(2*r.mergePause, retryEvery)
+		r.mergeAfter = time.Now().Add(r.mergePause)
 	}
 	return err == nil, err
 }

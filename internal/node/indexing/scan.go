@@ -16,6 +16,8 @@ const (
 	// read is four times as long, up to windowMax.
 	firstWindow = 16
 	windowMax   = 4096
+	// readsMax is the number of reads, of about a megabyte each, that a window may need.
+	readsMax = 8
 )
 
 // errImpatient is the error of a walk that has read transactions for as long as it may.
@@ -32,6 +34,9 @@ func (e *impatientError) Unwrap() []error { return []error{errImpatient, app.Err
 
 // unrecorded visits a range from memory, and reads from the ledger what is not there.
 func (w *walk) unrecorded(r segment.Range) error {
+	if w.onlyRecorded && !r.Empty() {
+		return errEnough
+	}
 	for !r.Empty() {
 		part, ok, err := w.remembered(r)
 		if !ok {
@@ -93,6 +98,10 @@ func (w *walk) readWindow(r segment.Range) (*piece, error) {
 			window = segment.Range{From: r.To - length + 1, To: r.To}
 		}
 		p, reads, err := w.readPiece(window)
+		if err == nil && w.descending && p.To < window.To { // its transactions are too large
+			w.window = min(p.Len(), length/2)
+			continue
+		}
 		if err != nil && length > 1 && w.ctx.Err() == nil {
 			w.window = length / 2
 			continue
@@ -104,21 +113,28 @@ func (w *walk) readWindow(r segment.Range) (*piece, error) {
 	}
 }
 
-// readPiece reads a range. If the walk ascends, it returns what one read of the ledger gives.
+// readPiece reads the beginning of a range: with one read of the ledger, or with a few if the walk descends and so needs the end.
 func (w *walk) readPiece(r segment.Range) (p *piece, reads int, _ error) {
 	ix := w.ix
 	p = &piece{Range: segment.Range{From: r.From, To: r.From - 1}}
-	for reads == 0 || w.descending && p.To < r.To {
+	for reads == 0 || w.descending && p.To < r.To && reads < readsMax && p.size() < ix.cfg.Memory/8 {
 		if w.ctx.Err() != nil {
 			return nil, reads, w.ctx.Err()
 		}
+		isCut := false // a megabyte of short keys needs far more memory
 		last, err := ix.cfg.Ledger.Scan(p.To+1, r.To, ix.def.Private, ix.def.Reads, func(id synod.TxID, m kv.MapWrites) {
-			ix.extract(id, m, &p.postings)
+			isCut = isCut || id.SeqNo > p.To && p.size() >= ix.cfg.Memory/8
+			if !isCut {
+				p.To = id.SeqNo
+				ix.extract(id, m, &p.postings)
+			}
 		})
 		if err != nil {
 			return nil, reads, err
 		}
-		p.To = last
+		if !isCut {
+			p.To = last
+		}
 		reads++
 	}
 	return p, reads, nil

@@ -21,6 +21,8 @@ type Query struct {
 	Descending bool
 	// Patience is how long the search may read transactions that no segment has. 0 means without a limit.
 	Patience time.Duration
+	// OnlyRecorded ends the search at the first transaction that no segment has.
+	OnlyRecorded bool
 }
 
 // Result is what a search has found.
@@ -37,7 +39,7 @@ func (ix *Index) Search(ctx context.Context, q Query) (Result, error) {
 	result := Result{Rest: q.Range}
 	terms := make([][]byte, len(q.Terms))
 	for i, term := range q.Terms {
-		terms[i] = shorten(term)
+		terms[i] = segment.Shorten(term)
 	}
 	limit := q.Limit
 	if limit == 0 {
@@ -48,6 +50,7 @@ func (ix *Index) Search(ctx context.Context, q Query) (Result, error) {
 		return result, err
 	}
 	w.terms = terms
+	w.onlyRecorded = q.OnlyRecorded
 	w.visit = func(r segment.Range, part source) error {
 		found, err := findAll(part, terms, r)
 		if err != nil {
@@ -55,7 +58,16 @@ func (ix *Index) Search(ctx context.Context, q Query) (Result, error) {
 		}
 		return result.add(found, r, limit, q.Descending)
 	}
-	err = w.run(q.Range)
+	var known *piece
+	skipped := ix.cfg.Ledger.Skipped()
+	if len(terms) == 1 {
+		known = ix.progress.of(terms[0], skipped)
+	}
+	err = w.runWith(known, q.Range)
+	if len(terms) == 1 && errors.Is(err, errImpatient) {
+		done, _ := w.around(result.Rest, q.Range)
+		ix.progress.keep(terms[0], skipped, done, result.Found)
+	}
 	if errors.Is(err, errEnough) {
 		err = nil
 	}

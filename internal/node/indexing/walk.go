@@ -41,12 +41,14 @@ var nothing = inMemory{&segment.Postings{}}
 type walk struct {
 	ix         *Index
 	ctx        context.Context
-	directory  directory
+	directory  segment.Directory
 	descending bool
 	// terms lets the walk leave out the segments that have none of them. With nil, it reads all.
 	terms [][]byte
 	// visit gets each part of the range once. If it fails on a leaf, it gets that part again from another source.
 	visit func(segment.Range, source) error
+
+	onlyRecorded bool // see Query
 
 	patience time.Duration
 	deadline time.Time   // for reading transactions; set at the first read
@@ -66,7 +68,7 @@ func (w *walk) run(r segment.Range) error {
 	if r.To > committed && !r.Empty() {
 		return fmt.Errorf("%w: transaction %d is not committed", app.ErrNotYet, r.To)
 	}
-	for _, ref := range w.inOrder(w.directory.refs) {
+	for _, ref := range w.inOrder(w.directory.Refs) {
 		part := ref.Within(r)
 		if part.Empty() {
 			continue
@@ -113,7 +115,7 @@ func (w *walk) recorded(ref segment.Ref, r segment.Range) error {
 	if !ref.HasTerms() {
 		return w.visit(r, nothing)
 	}
-	s, err := segment.Open(w.directory.salt, ref, w.ix.block)
+	s, err := segment.Open(w.directory.Salt, ref, w.ix.block)
 	if err != nil {
 		return w.instead(r, err)
 	}

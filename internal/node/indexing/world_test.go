@@ -138,7 +138,7 @@ func (w *world) Scan(from, to synod.SeqNo, _ bool, want func(string) bool, visit
 	return seqno - 1, nil
 }
 
-func (w *world) IndexBlock(seqno synod.SeqNo, check func([]byte) error) ([]byte, error) {
+func (w *world) IndexBlock(_ string, seqno synod.SeqNo, check func([]byte) error) ([]byte, error) {
 	err := w.Holds(seqno)
 	if err != nil {
 		return nil, err

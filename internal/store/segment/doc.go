@@ -16,5 +16,5 @@
 //
 // The package does no I/O, and starts no goroutine. docs/reference/formats/indexes.md describes the bytes.
 //
-// Reading order: postings.go, format.go, write.go, read.go.
+// Reading order: postings.go, format.go, write.go, read.go, directory.go.
 package segment

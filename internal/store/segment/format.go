@@ -110,7 +110,7 @@ func (m mark) fingerprint() fingerprint { return fingerprint(m >> childBits) } /
 
 func (m mark) child() int { return int(m % FanIn) } //nolint:gosec // below FanIn
 
-// Salt is the key of an index's fingerprints. It must stay private.
+// Salt is the key of an index's fingerprints. It is as private as the index.
 type Salt [32]byte
 
 // hasher computes fingerprints. It belongs to one goroutine.

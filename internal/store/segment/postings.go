@@ -1,6 +1,7 @@
 package segment
 
 import (
+	"crypto/sha256"
 	"encoding/binary"
 	"iter"
 	"maps"
@@ -24,6 +25,33 @@ func (r Range) Len() synod.SeqNo {
 
 // Within returns the part of r that is also in other.
 func (r Range) Within(other Range) Range { return Range{max(r.From, other.From), min(r.To, other.To)} }
+
+// Without returns the parts of r that are in none of some ranges, which ascend by their beginnings.
+func (r Range) Without(others []Range) (parts []Range) {
+	for _, other := range others {
+		before := r.Within(Range{r.From, other.From - 1})
+		if !before.Empty() {
+			parts = append(parts, before)
+		}
+		r.From = max(r.From, other.To+1)
+	}
+	if !r.Empty() {
+		parts = append(parts, r)
+	}
+	return parts
+}
+
+// Shorten returns the form in which an index stores a term. It replaces the end of a long term by a digest. Only
+// such a term has termMax bytes.
+func Shorten(term []byte) []byte {
+	const kept = 8
+	const termMax = kept + sha256.Size
+	if len(term) < termMax {
+		return term
+	}
+	digest := sha256.Sum256(term)
+	return append(term[:kept:kept], digest[:]...)
+}
 
 // termOverhead is the approximate memory of a term in addition to its bytes.
 const termOverhead = 96

@@ -74,23 +74,3 @@ func MayRekey(name string) bool {
 func IsOnlyForNodes(name string) bool {
 	return name == Idempotency || name == IndexSegments || name == IndexBlocks
 }
-
-// IsListed reports whether nodes list the transactions that write a map. They do for the public maps of governance and of
-// the service itself, except those of signatures. Nodes record the list, so a change here needs a new version of it.
-func IsListed(name string) bool {
-	rest, isPublic := strings.CutPrefix(name, PublicPrefix)
-	if !isPublic || name == Signatures || name == COSESignatures || name == Tree {
-		return false
-	}
-	return strings.HasPrefix(rest, reservedCategory) || strings.HasPrefix(rest, "synod.")
-}
-
-// ShortHistory is the length of a ledger up to which a reader of listed maps asks for COSESignatures too. The last
-// signature shows at once that the feed has reached the end, which a node of release 0.5.0 says only after ten seconds.
-// In a longer ledger, that would cost a pass over all transactions.
-const ShortHistory = 20_000
-
-// IsOfGovernance reports whether a map is a public table that members govern.
-func IsOfGovernance(name string) bool {
-	return strings.HasPrefix(name, GovPrefix) || strings.HasPrefix(name, SynodPrefix+"gov.")
-}

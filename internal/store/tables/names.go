@@ -105,6 +105,8 @@ const (
 	Keepers          = "public:synod.internal.keepers"           // member ID raw → Keeper json; the key that may act for each member in a recovery
 	Successions      = "public:synod.internal.successions"       // member ID raw → SignedStatements json; the successions and sets of members that each member has signed, and under its ID and /keeper, those of its keepers
 	Recovery         = "public:synod.internal.recovery"          // unit → RecoveryReport json; where a recovered service resumed, and which entries were dropped
+	ListSegments     = "public:synod.internal.list_segments"     // digest of the list's version, 16 bytes, and first seqno raw → segment raw; the list of the transactions of governance, in the format of an index
+	ListBlocks       = "public:synod.internal.list_blocks"       // digest of the list's version raw → block raw; the block of that list that was written last; only the ledger keeps earlier ones
 	SNPChips         = "public:ccf.gov.synod.snp_chips"          // chip ID, 128 or 16 hex digits raw → "AllowedToJoin" json; the only SEV-SNP chips that may join; without rows, all may
 	SNPPlatformFlags = "public:ccf.gov.synod.snp_platform_flags" // name of a flag raw → true or false json; the value that a flag of an SEV-SNP machine must have to join
 )

@@ -36,6 +36,8 @@ func (t *transaction) framework() {
 		take("replaced the ledger secret, as was due", rekeyTables...)
 	}
 	take("", tables.Raft, tables.RekeyDue)
+	t.checkList()
+	take("", tables.ListSegments, tables.ListBlocks)
 	take("", tables.NodeStarts, tables.NodeStatements)
 	if left[tables.NodeReaders] && t.readersKeepRoles() {
 		take("", tables.NodeReaders)

@@ -35,6 +35,7 @@ type replay struct {
 	endpoints map[string]*app.Endpoint // by path
 	report    *Report
 	readers   readers.Record
+	list      list
 
 	signed     map[string]bool // roots of signatures, in hex; see forgetRoots
 	recent     []string        // the newest of them, oldest first
@@ -49,7 +50,7 @@ type replay struct {
 func newReplay(ctx context.Context) (*replay, error) {
 	r := &replay{
 		ctx: ctx, store: kv.New(), report: &Report{Events: []Event{}, Findings: []Finding{}},
-		signed: map[string]bool{}, secretFrom: 1, endpoints: map[string]*app.Endpoint{},
+		signed: map[string]bool{}, secretFrom: 1, list: newList(), endpoints: map[string]*app.Endpoint{},
 	}
 	engine, err := js.NewEngine(js.Config{Ahead: func() time.Duration { return time.Duration(r.clock.Load()) }})
 	if err != nil {
@@ -96,6 +97,7 @@ func (r *replay) add(e *ledger.Entry, roots roots) error {
 		r.signature(e.TxID, roots)
 	}
 	r.newSecret(e.TxID, maps)
+	r.list.note(e.TxID.SeqNo, maps)
 	r.readers.Apply(e.TxID, flatten(ws.Maps))
 	return nil
 }

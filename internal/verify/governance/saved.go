@@ -16,6 +16,7 @@ type saved struct {
 	Tables  []savedTable  `json:"tables"`
 	Report  *Report       `json:"report"`
 	Readers readers.Saved `json:"readers"`
+	List    list          `json:"list"`
 
 	Signed     map[string]bool `json:"signed"`
 	Recent     []string        `json:"recent"`
@@ -42,7 +43,7 @@ type savedRow struct {
 // save is ledgercheck.Options.VisitState.
 func (r *replay) save() ([]byte, error) {
 	s := saved{
-		Report: r.report, Readers: r.readers.Save(), Signed: r.signed, Recent: r.recent, LastRoot: r.lastRoot,
+		Report: r.report, Readers: r.readers.Save(), List: r.list, Signed: r.signed, Recent: r.recent, LastRoot: r.lastRoot,
 		SecretFrom: r.secretFrom, Resumes: r.resumes, Window: r.window, COSE: r.cose, Counted: r.counted,
 	}
 	tx := r.store.Begin()
@@ -71,11 +72,12 @@ func (r *replay) restore(from *ledgercheck.Checkpoint) error {
 	if err != nil {
 		return err
 	}
-	if s.Report == nil || s.Signed == nil {
+	if s.Report == nil || s.Signed == nil || s.List.Terms == nil || s.List.Blocks == nil {
 		return errors.New("its state of governance is incomplete")
 	}
 	r.report = s.Report
 	r.readers = s.Readers.Restore()
+	r.list = s.List
 	r.signed = s.Signed
 	r.recent = s.Recent
 	r.lastRoot = s.LastRoot
