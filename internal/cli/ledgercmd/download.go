@@ -184,8 +184,22 @@ const nameHeader = "x-ms-ccf-ledger-chunk-name"
 
 func (d *ledgerCopy) run(ctx context.Context) error {
 	d.fetched = []string{}
+	err := wholefile.MkdirAll(d.dir, 0o755)
+	if err != nil {
+		return err
+	}
+	// A download appends to the open file, and so would damage the ledger of a running node.
+	lock, err := ledger.Disk().Lock(d.dir)
+	if errors.Is(err, ledger.ErrInUse) {
+		return fmt.Errorf("a node or another download is using %s: download to another directory", d.dir)
+	}
+	if err != nil {
+		return err
+	}
+	defer lock.Close() //nolint:errcheck // nothing is written through it
 	parts := filepath.Join(d.dir, partsDir)
-	if err := wholefile.MkdirAll(parts, 0o755); err != nil {
+	err = wholefile.MkdirAll(parts, 0o755)
+	if err != nil {
 		return err
 	}
 	files, _, err := ledger.List(d.dir)
