@@ -20,14 +20,18 @@ const inspectMax = 64 << 20
 // there, and drop all later entries. A last entry that a crash has cut off is no damage. Nor is a
 // missing directory, because a node may end before it makes one. A link to nothing may be a disk that is
 // not mounted.
-func Damaged(ctx context.Context, dir string) bool {
+func Damaged(ctx context.Context, dir string) bool { return damagedWithin(ctx, dir, inspectMax) }
+
+func damagedWithin(ctx context.Context, dir string, left int64) bool {
 	if _, err := os.Lstat(dir); errors.Is(err, fs.ErrNotExist) {
 		return false
 	}
 	if _, err := despiteShortage(os.ReadDir, dir); err != nil {
 		return true
 	}
-	left, meter := int64(inspectMax), progress.Begin(ctx, "looking for damage", 0)
+	meter := progress.Begin(ctx, "looking for damage", 0)
+	// Without the snapshots of the same node beside the ledger, no file is known to be before one.
+	snapshot, _ := takeover.NewestSnapshot(filepath.Join(filepath.Dir(dir), "snapshots"))
 	gapless := First(dir)
 	for _, n := range newestFirst(dir) {
 		if left > 0 && n.Start < gapless {
@@ -38,7 +42,14 @@ func Damaged(ctx context.Context, dir string) bool {
 			return true
 		}
 		info, err := f.Stat()
-		bad := err != nil || left > 0 && takeover.IsDamaged(f, info.Size(), n)
+		bad := err != nil
+		switch {
+		case bad, left <= 0:
+		case n.Committed && n.End <= snapshot.SeqNo && info.Size() > left: // a recovery does not replay this file
+			bad = takeover.IsEndDamaged(f, info.Size(), n, left)
+		default:
+			bad = takeover.IsDamaged(f, info.Size(), n)
+		}
 		if f.Close() != nil || bad {
 			return true
 		}

@@ -1,6 +1,7 @@
 package backup
 
 import (
+	"bytes"
 	"errors"
 	"os"
 	"path/filepath"
@@ -8,6 +9,7 @@ import (
 	"testing"
 
 	"synod"
+	"synod/internal/lab/testkit"
 	"synod/internal/store/ledger"
 )
 
@@ -87,6 +89,39 @@ func TestRecoveryAvoidsAChangedOrMissingFile(t *testing.T) {
 		}
 		if best, keep, _ := Furthest(t.Context(), []string{dir, ccfLedger}); best != 1 || !keep[0] || keep[1] {
 			t.Errorf("%s: got ledger %d, and %v to keep; want the sound one, and to keep the other", name, best, keep)
+		}
+	}
+}
+
+// A file can be far larger than the part of a ledger that is searched.
+func TestOnlyAFileBeforeTheSnapshotIsSearchedInPart(t *testing.T) {
+	const file = "ledger_31-59.committed"
+	for name, c := range map[string]struct {
+		snapshot string
+		atEnd    bool
+		want     bool
+	}{
+		"its beginning, which a recovery skips":   {"snapshot_59_60.committed", false, false},
+		"its end":                                 {"snapshot_59_60.committed", true, true},
+		"its beginning, which a recovery replays": {"snapshot_30_31.committed", false, true},
+	} {
+		home := t.TempDir()
+		content := testkit.Must(os.ReadFile(filepath.Join(ccfLedger, file)))
+		x := ledger.Excerpt{Before: 32, Count: 1}
+		if c.atEnd {
+			x.Before = 59
+		}
+		for e, err := range x.Read(bytes.NewReader(content), int64(len(content)), 31) {
+			testkit.NoError(t, err)
+			content[e.Offset+ledger.TagAt] ^= 1
+		}
+		for path, text := range map[string][]byte{"ledger/" + file: content, "snapshots/" + c.snapshot: nil} {
+			testkit.NoError(t, os.MkdirAll(filepath.Dir(filepath.Join(home, path)), 0o700))
+			testkit.NoError(t, os.WriteFile(filepath.Join(home, path), text, 0o600)) //nolint:gosec // the test's directory
+		}
+		got := damagedWithin(t.Context(), filepath.Join(home, "ledger"), int64(len(content)/4))
+		if got != c.want {
+			t.Errorf("damage at %s: got %t, want %t", name, got, c.want)
 		}
 	}
 }

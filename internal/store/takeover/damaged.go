@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"io"
+	"math"
 
 	"synod"
 	"synod/internal/store/check"
@@ -40,6 +41,21 @@ func IsDamaged(f io.ReaderAt, size int64, n ledger.Name) bool {
 	}
 	rest, err := io.ReadAll(io.NewSectionReader(f, s.Offset(), searchedMax))
 	return err != nil || hasEntry(rest, bad.SeqNo)
+}
+
+// IsEndDamaged is IsDamaged for about the last bytes of a committed file.
+func IsEndDamaged(f io.ReaderAt, size int64, n ledger.Name, bytes int64) bool {
+	entries := float64(n.End - n.Start + 1)
+	end := ledger.Excerpt{Count: int(math.Ceil(entries * float64(bytes) / float64(size)))}
+	var leaves check.Leaves
+	var last synod.SeqNo
+	for e, err := range end.Read(f, size, n.Start) {
+		if err != nil || leaves.Add(e.Entry) != nil {
+			return true
+		}
+		last = e.TxID.SeqNo
+	}
+	return last != n.End
 }
 
 // hasEntry reports whether a whole entry begins anywhere in b, with a sequence number of at least from.
