@@ -22,7 +22,9 @@ func TestRoutineJobsReadNoMoreInAnOlderLedger(t *testing.T) {
 			Values map[string]float64
 		}
 	}
-	out := run.Run(t, harness.Bin("synod"), "bench", "--only", "age", "--age", "routine=24000,routine=120000", "-o", "json")
+	// Each start searches the newest 64 MiB for damage, and a history of up to 20,000 transactions is read whole. So both
+	// ledgers are larger than that.
+	out := run.Run(t, harness.Bin("synod"), "bench", "--only", "age", "--age", "routine=22000,routine=88000", "--value-bytes", "2600", "-o", "json")
 	testkit.NoError(t, json.Unmarshal([]byte(out), &result))
 	compared := 0
 	for _, figure := range result.Figures {
@@ -31,7 +33,7 @@ func TestRoutineJobsReadNoMoreInAnOlderLedger(t *testing.T) {
 		case !isCompared:
 		case strings.Contains(figure.Of, "first backup"):
 			if ratio < 3 {
-				t.Errorf("%s: got %.1f times the bytes, want about 5, or the count misses reads", figure.Of, ratio)
+				t.Errorf("%s: got %.1f times the bytes, want about 4, or the count misses reads", figure.Of, ratio)
 			}
 		case strings.Contains(figure.Of, "replacement"): // the new node fetches old files meanwhile, as fast as the machine allows
 		case ratio > 1.5:

@@ -181,23 +181,23 @@ func (l *oldLedger) join(ctx context.Context) error {
 	if err := await("new node, first list", func(c *conn) error { return l.page(ctx, c.roundTrip, "", want) }); err != nil {
 		return err
 	}
-	if err := await("new node, own index", func(c *conn) error { return l.listsItself(ctx, c) }); err != nil {
+	if err := await("new node, all files", func(c *conn) error { return l.listsItself(ctx, c) }); err != nil {
 		return err
 	}
 	return l.pages("new node, page from a random entry", n, true)(ctx)
 }
 
-// listsItself checks that a node lists the last entry without the primary. An index grows in the
-// ledger's order, so it is then complete.
+// listsItself checks that a node lists the first entry without the primary. It fetches the newest
+// files first, so it then has all.
 func (l *oldLedger) listsItself(ctx context.Context, c *conn) error {
-	all := l.collection((len(l.written) - 1) % collections)
+	all := l.collection(0)
 	return l.page(ctx, func(request []byte) (reply, error) {
 		a, err := c.locally(request)
 		if err == nil && hasState(a, wire.Loading) {
-			err = errors.New("the index is not complete")
+			err = errors.New("the node lacks a file")
 		}
 		return a, err
-	}, "&order=desc&maxpagesize=1", all[len(all)-1:])
+	}, "&maxpagesize=1", all[:1])
 }
 
 // locally is roundTrip for a read that a follower must not pass to the primary.

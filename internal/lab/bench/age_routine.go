@@ -20,8 +20,8 @@ import (
 const (
 	// newestEntries is the number of entries that are written before a job, and that the export has.
 	newestEntries = 1000
-	// routineBatch is the number of entries in a request that fills the ledger.
-	routineBatch = 4000
+	// routineBatchBytes is the size of a request that fills the ledger.
+	routineBatchBytes = 1 << 20
 	// quietBytes is what the server and the nodes read in a second when they have no work left.
 	quietBytes = 200 << 10
 	// repeats is how often a job runs of which the cheapest run counts. The server checks its backups in the background, a
@@ -157,6 +157,7 @@ func (r *routine) lines(n int) string {
 
 func (r *routine) fill(ctx context.Context, entries int) error {
 	began := time.Now()
+	routineBatch := min(routineBatchBytes/(r.ValueBytes+1), 5*newestEntries)
 	for left := entries; left > 0; left -= routineBatch {
 		_, err := r.batch(ctx, "", r.lines(min(left, routineBatch)))
 		if err != nil {
