@@ -15,6 +15,8 @@ import (
 // This is the small form of synod bench --only age. It counts bytes, because time depends on the machine's other work.
 func TestRoutineJobsReadNoMoreInAnOlderLedger(t *testing.T) {
 	t.Parallel()
+	// The signatures that a proof reads are larger on a busy machine. The ledgers differ by forty times as much.
+	const proofMB = 5
 	run := harness.Runner{Dir: t.TempDir(), Timeout: 15 * time.Minute}
 	var result struct {
 		Figures []struct {
@@ -36,7 +38,7 @@ func TestRoutineJobsReadNoMoreInAnOlderLedger(t *testing.T) {
 				t.Errorf("%s: got %.1f times the bytes, want about 4, or the count misses reads", figure.Of, ratio)
 			}
 		case strings.Contains(figure.Of, "replacement"): // the new node fetches old files meanwhile, as fast as the machine allows
-		case ratio > 1.5:
+		case ratio > 1.5 && figure.Values["read_mb"]*(1-1/ratio) > proofMB:
 			t.Errorf("%s: got %.1f times the bytes of the smaller ledger, want at most 1.5:\n%s", figure.Of, ratio, out)
 		default:
 			compared++
