@@ -24,8 +24,7 @@ func TestRoutineJobsReadNoMoreInAnOlderLedger(t *testing.T) {
 			Values map[string]float64
 		}
 	}
-	// Each start searches the newest 64 MiB for damage, and a history of up to 20,000 transactions is read whole. So both
-	// ledgers are larger than that.
+	// Each start searches the newest 64 MiB for damage, so both ledgers are larger than that.
 	out := run.Run(t, harness.Bin("synod"), "bench", "--only", "age", "--age", "routine=22000,routine=88000", "--value-bytes", "2600", "-o", "json")
 	testkit.NoError(t, json.Unmarshal([]byte(out), &result))
 	compared := 0

@@ -130,7 +130,7 @@ func TestIndexIsBuiltOnce(t *testing.T) {
 				next.wantFound(value, seqno)
 			}
 			// The node reads the newest transactions, and one leaf as a sample.
-			if n := extracted.Load(); n > 4*int64(s.leafLength) {
+			if n := extracted.Load(); n > 4*16 {
 				t.Errorf("after a power cut, the index has read %d writes again, want only a few", n)
 			}
 			testkit.NoError(t, next.stop())
@@ -168,7 +168,7 @@ func TestNewVersionOfAnIndexIsRecordedInTheBackground(t *testing.T) {
 	s.status(id, tables.NodePending)
 	s.commit(trustAction(id))
 	joined.wantFound("old7", old["old7"])
-	if n := again.Load(); n > 4*int64(s.leafLength) {
+	if n := again.Load(); n > 4*16 {
 		t.Errorf("the index of a new node has read %d writes, want only a few", n)
 	}
 }

@@ -169,7 +169,7 @@ func TestWhoCanReadFollowsTheSharesOnHardware(t *testing.T) {
 		_, err := s.reuse(s.Node, s.user).Get(t.Context(), path, out)
 		return err
 	})).Record("the history is not read").Answer(readers.FromNode)
-	if limited.Complete || limited.Operator.Ever != readers.Unknown || limited.OneParty != readers.Unknown || len(limited.Keys) != 2 {
+	if limited.Complete || !strings.Contains(limited.Summary(), "not read completely") || limited.Operator.Ever != readers.Unknown || limited.OneParty != readers.Unknown || len(limited.Keys) != 2 {
 		t.Errorf("without the history, got\n%swant two keys, and an unknown past", limited.Text())
 	}
 	s.wantReadersTrue(t)

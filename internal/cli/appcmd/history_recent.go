@@ -11,6 +11,7 @@ import (
 
 	"synod"
 	"synod/client"
+	"synod/internal/member/ask"
 	"synod/internal/node/nodewire"
 	"synod/internal/store/kv"
 	"synod/internal/store/tables"
@@ -18,8 +19,7 @@ import (
 )
 
 // recentPatience is how long a node may search its ledger if the files already end with the current application.
-// A node of release 0.5.0 sends its position only after ten seconds.
-const recentPatience = 15 * time.Second
+const recentPatience = 5 * time.Second
 
 var errCaughtUp = errors.New("the feed has reached the commit")
 
@@ -40,10 +40,7 @@ func (h *history) addRecent(ctx context.Context, cl *client.Client, after synod.
 		defer cancel()
 	}
 	// A signature or a position shows that no deployment is missing.
-	maps := []string{tables.Endpoints, tables.Modules}
-	if commit.SeqNo <= after.SeqNo+tables.ShortHistory {
-		maps = append(maps, tables.Signatures, tables.COSESignatures)
-	}
+	maps := append([]string{tables.Endpoints, tables.Modules}, ask.EndMarkers(ctx, cl)...)
 	feed := client.Feed{Path: "/node/changes?maps=" + url.QueryEscape(strings.Join(maps, ",")), Since: after, Strict: true, Positions: true}
 	err = cl.Follow(ctx, feed, func(e client.Event) error {
 		known := len(h.past)

@@ -38,8 +38,8 @@ func newProposalList(env *command.Env) *cobra.Command {
 is what its proposer wrote. CREATED is the time that the proposer signed, in UTC.
 
 A service removes closed proposals whenever it decides another. These are read
-from its history, except those that have passed without a vote. If the history
-is too long for a few seconds, a note says so.`,
+from its history, except those that have passed without a vote. If the node
+cannot send all of its history, a note says so.`,
 		Example: "  synod proposal list\n  synod proposal list --state open --service-cert service_cert.pem",
 		Args:    command.Args(cobra.NoArgs),
 	}

@@ -128,7 +128,13 @@ enabled_operator_features.`,
 // It returns the last committed transaction, or nil if the node does not name it.
 func compareWithCommit(ctx context.Context, env *command.Env, cl *client.Client, end synod.TxID) *synod.TxID {
 	commit, err := nodewire.ReadCommit(ctx, cl.Get)
+	var state nodewire.NodeState
+	_, _ = cl.Get(ctx, "/node/state", &state) // it only improves the advice
 	switch {
+	case state.LedgerFirstSeqno > end.SeqNo+1:
+		command.Warn(env, "the copy ends at transaction %s, because the node lacks the ledger file with the next one. It has those from %d on. "+
+			"Download again from another node, or put that file back from a backup", end, state.LedgerFirstSeqno)
+		return &commit
 	case err != nil:
 		command.Warn(env, "the copy ends at transaction %s, and the node does not say whether the service has committed more: %v", end, err)
 		return nil

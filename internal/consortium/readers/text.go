@@ -54,7 +54,11 @@ func (a *Answer) Text(topics ...Topic) string {
 
 // Summary returns the answer in a few sentences: the titles of the sections on shares and on the operator.
 func (a *Answer) Summary() string {
-	return a.Sections[0].Title + " " + a.Sections[1].Title
+	summary := a.Sections[0].Title + " " + a.Sections[1].Title
+	if !a.Complete && len(a.Keys) > 0 { // sealed files, for one, show only in the history
+		summary += " The history was not read completely, so others may be able to read too."
+	}
+	return summary
 }
 
 func (a *Answer) sections(r *Record) []Section {

@@ -82,3 +82,20 @@ func TestReaderGivesUpOnANodeThatWouldNeedHours(t *testing.T) {
 		t.Errorf("got %v, want %v", err, errTooSlow)
 	}
 }
+
+func TestFeedOfAnEarlierReleaseEndsWithASignature(t *testing.T) {
+	t.Parallel()
+	node := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if !strings.Contains(r.URL.Query().Get("maps"), tables.COSESignatures) {
+			http.Error(w, `{"error":{"code":"ResourceNotFound","message":"unknown"}}`, http.StatusNotFound)
+			return
+		}
+		w.Header().Set("content-type", "text/event-stream")
+		_, _ = fmt.Fprint(w, "id: 2.1\ndata: {}\n\nid: 2.50001\ndata: {}\n\n")
+	}))
+	t.Cleanup(node.Close)
+	c := testkit.Must(client.Dial(node.URL, client.WithServiceCertificate([]byte(identity.CertPEM(node.Certificate().Raw)))))
+	t.Cleanup(func() { c.Close() })
+	_, err := history(t.Context(), c, 50_000)
+	testkit.NoError(t, err)
+}

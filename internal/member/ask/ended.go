@@ -39,7 +39,7 @@ func EndedProposals(ctx context.Context, c *client.Client, wanted func(*Ended) b
 	if len(found) > 0 { // these have the members of their time
 		recent = slices.DeleteFunc(recent, func(p *Ended) bool { return p.TxID.SeqNo <= found[len(found)-1].TxID.SeqNo })
 	}
-	return append(found, recent...), fmt.Errorf("%w. The proposals after transaction %d were read", err, after)
+	return append(found, recent...), fmt.Errorf("%w (the proposals after transaction %d were read)", err, after)
 }
 
 // endedRecently returns the proposals that were made after a recent transaction, and that transaction. It is 0 if they
@@ -58,7 +58,7 @@ func endedRecently(ctx context.Context, c *client.Client, wanted func(*Ended) bo
 	}
 	since, err := txIDOf(ctx, c, after)
 	if err == nil {
-		found, err = endedIn(ctx, c, part{since: since, upTo: upTo, withSignatures: true}, present, wanted)
+		found, err = endedIn(ctx, c, part{since: since, upTo: upTo}, present, wanted)
 	}
 	if err != nil {
 		return nil, 0

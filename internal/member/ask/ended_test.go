@@ -58,8 +58,8 @@ func dialBusy(t *testing.T, first synod.SeqNo) *client.Client {
 			http.Error(w, `{"error":{"code":"ResourceNotFound","message":"a file is missing"}}`, http.StatusNotFound)
 			return
 		}
-		if since.IsZero() && strings.Contains(r.URL.RawQuery, tables.COSESignatures) {
-			t.Error("the feed of the whole history has the signatures, so the node would read each transaction")
+		if strings.Contains(r.URL.Query().Get("maps"), tables.COSESignatures) {
+			t.Error("the feed has the signatures, so the node would read each transaction")
 		}
 		w.Header().Set("content-type", "text/event-stream")
 		for _, tx := range history {

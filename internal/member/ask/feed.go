@@ -5,6 +5,9 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"math"
+	"net/http"
+	"slices"
 	"strings"
 	"time"
 
@@ -35,13 +38,23 @@ func ServesHistory(ctx context.Context, c *client.Client) error {
 	return nil
 }
 
+// EndMarkers returns the maps that a feed of governance needs, besides its own, to show at once that it has reached the commit.
+// A node with the list of governance sends its position then. One of release 0.5.0 does so only after ten seconds, but reads
+// each transaction anyway, so the signatures can serve.
+func EndMarkers(ctx context.Context, c *client.Client) []string {
+	_, err := c.Get(ctx, fmt.Sprint("/node/governance?after=", int64(math.MaxInt64)), nil) // an empty page
+	refused, isRefused := errors.AsType[*synod.Error](err)
+	if isRefused && refused.Status == http.StatusNotFound {
+		return []string{tables.COSESignatures}
+	}
+	return nil
+}
+
 // part is a part of the history of some tables.
 type part struct {
 	since synod.TxID // it begins after this transaction
 	upTo  synod.SeqNo
 	maps  []string
-	// withSignatures is for a node that may be of release 0.5.0; see tables.ShortHistory.
-	withSignatures bool
 }
 
 var (
@@ -77,7 +90,9 @@ func (p part) follow(ctx context.Context, c *client.Client, apply func(synod.TxI
 	if !p.since.IsZero() {
 		silence.Stop() // only the first transaction is sure to have an event
 	}
-	err = c.Follow(limited, p.feed(), func(e client.Event) error {
+	maps := strings.Join(slices.Concat(p.maps, EndMarkers(limited, c)), ",")
+	feed := client.Feed{Path: "/node/changes?maps=" + maps, Since: p.since, FromStart: true, Positions: true, Strict: true}
+	err = c.Follow(limited, feed, func(e client.Event) error {
 		silence.Stop()
 		var change struct{ Writes []readers.Write }
 		if e.Data != nil {
@@ -104,14 +119,6 @@ func (p part) follow(ctx context.Context, c *client.Client, apply func(synod.TxI
 		return fmt.Errorf("the node did not send its history within %s", time.Since(began).Round(time.Second))
 	}
 	return fmt.Errorf("the node does not serve its history: %w", err)
-}
-
-func (p part) feed() client.Feed {
-	maps := strings.Join(p.maps, ",")
-	if p.withSignatures || p.upTo <= tables.ShortHistory {
-		maps += "," + tables.COSESignatures
-	}
-	return client.Feed{Path: "/node/changes?maps=" + maps, Since: p.since, FromStart: true, Positions: true, Strict: true}
 }
 
 // wouldNeed estimates the seconds for the whole part, from the time in which the node has reached a transaction.

@@ -74,7 +74,7 @@ func (h *History) explain(err error) error {
 	return err
 }
 
-const copyAdvice = "Copy it from another node or a backup into one of ledger.read_only_directories"
+const copyAdvice = "Put back a copy from another node or a backup: see \"A missing or damaged file\" in the manual"
 
 // explainGap is explain for an entry that is in none of the files that the node knows.
 func (h *History) explainGap(seqno synod.SeqNo, err error) error {

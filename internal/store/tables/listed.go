@@ -6,11 +6,6 @@ import "strings"
 // the list, so a change of what ListTerms returns needs a new version.
 const ListVersion = "governance 1"
 
-// ShortHistory is the length of a ledger up to which a reader of listed maps asks for COSESignatures too. The last
-// signature shows at once that the feed has reached the end, which a node of release 0.5.0 says only after ten seconds.
-// In a longer ledger, that would cost a pass over all transactions.
-const ShortHistory = 20_000
-
 // IsListed reports whether nodes list the transactions that write a map. They do for the public maps of governance and of
 // the service itself, except those of signatures and of the list.
 func IsListed(name string) bool {
