@@ -288,7 +288,7 @@ func TestWarningOutlastsAServerThatForgetsTheUpdate(t *testing.T) {
 		step("the next update", update, 1)
 		time.Sleep(31 * day)
 		p.failures = 1000
-		step("no collateral at all", nil, 1)
+		step("no collateral at all, and the last one has expired", nil, 2)
 	})
 }
 
