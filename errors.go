@@ -106,6 +106,7 @@ const (
 	CodeTooManyFeeds                 = "TooManyFeeds"    // Synod's own
 	CodeNodeBusy                     = "NodeBusy"        // Synod's own
 	CodeHistoryNotReady              = "HistoryNotReady" // Synod's own
+	CodeHistoryGone                  = "HistoryGone"     // Synod's own
 	CodeTooFewVoters                 = "TooFewVoters"    // Synod's own
 	CodeStoreFull                    = "StoreFull"       // Synod's own
 	CodeTooManyPendingTransactions   = "TooManyPendingTransactions"

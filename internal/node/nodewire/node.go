@@ -15,9 +15,24 @@ type NodeState struct {
 	NodeID              string       `json:"node_id"`
 	Progress            string       `json:"progress,omitempty"`              // for people, while the node loads a snapshot or reads a ledger
 	RecoveryTargetSeqno *synod.SeqNo `json:"recovery_target_seqno,omitempty"` // only with LastRecoveredSeqno
+	Retention           *Retention   `json:"retention,omitempty"`             // only after members have voted for retention
 	StartupSeqno        synod.SeqNo  `json:"startup_seqno"`
 	State               string       `json:"state"` // a core.StartupState
 	StopNotice          bool         `json:"stop_notice"`
+}
+
+// Retention says how far one node has let old transactions of applications go.
+type Retention struct {
+	PeriodSeconds int64       `json:"period_seconds,omitempty"` // as members have voted
+	UpTo          synod.SeqNo `json:"up_to,omitempty"`          // as members have voted
+	Horizon       synod.SeqNo `json:"horizon"`                  // the service serves no such transactions up to here; 0 before the first move
+	HorizonTime   int64       `json:"horizon_time,omitempty"`   // seconds since 1970
+	RecordedAt    synod.SeqNo `json:"recorded_at,omitempty"`    // the transaction that moved the horizon; only snapshots from here on are free of what went
+	Snapshot      string      `json:"snapshot,omitempty"`       // the file that has this node's only copy of the earlier state
+	Erased        synod.SeqNo `json:"erased"`                   // up to here, no file in this node's directories has such a transaction, or a row that one deleted
+	ErasedTime    int64       `json:"erased_time,omitempty"`    // seconds since 1970
+	Copies        []string    `json:"copies,omitempty"`         // files that keep Erased below Horizon, and that the node may not remove; at most 10
+	Waiting       string      `json:"waiting,omitempty"`        // for people: why the horizon or Erased does not move
 }
 
 // Version is the response to GET /node/version.

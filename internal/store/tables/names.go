@@ -119,6 +119,16 @@ const (
 	SeatNodes = "public:ccf.gov.synod.seat_nodes" // name of a seat raw → SeatNode json; the node that has last filled each seat
 )
 
+// Synod's own: retention
+//
+// Members write the first one, and the primary writes the others.
+const (
+	Retention      = "public:ccf.gov.synod.retention"        // unit → RetentionPolicy json; which old transactions of applications the service lets go; without a row, none
+	Horizon        = "public:synod.internal.horizon"         // unit → HorizonRecord json; up to where the service keeps no transactions of applications
+	KeptCounts     = "public:synod.internal.kept_counts"     // seqno, 20 digits raw → number json; how many transactions from 1 to this one are kept, for each horizon and each end of a file below it
+	RetentionClock = "public:synod.internal.retention_clock" // seqno, 20 digits raw → TimeMark json; marks of time above the horizon; the key of a unit has the service's RunningTime
+)
+
 // Synod's own: private
 //
 // Only the node reads and writes them. Their prefix hides them from the scripts of earlier releases too.

@@ -1,0 +1,45 @@
+package tables
+
+import (
+	"fmt"
+	"strings"
+
+	"synod"
+)
+
+// Members can let old transactions of applications go (docs/internals/decisions/028-retention.md).
+
+// RetentionPolicy is the row of Retention. Without a row, a service keeps its whole history.
+type RetentionPolicy struct {
+	PeriodSeconds int64       `json:"period_seconds,omitempty"` // transactions go when they are older than this
+	UpTo          synod.SeqNo `json:"up_to,omitempty"`          // transactions up to this one go
+}
+
+// HorizonRecord is the row of Horizon. It only moves forward.
+type HorizonRecord struct {
+	SeqNo synod.SeqNo `json:"seqno"` // up to here, the service keeps no transactions of applications
+	Time  int64       `json:"time"`  // seconds since 1970 of the last signature up to SeqNo, or 0 if it has no time
+	Kept  uint64      `json:"kept"`  // how many transactions from 1 to SeqNo are kept
+}
+
+// RunningTime is the row of RetentionClock that has the key of a unit.
+type RunningTime struct {
+	Seconds int64 `json:"seconds"` // how long a primary has run since members first set a period
+}
+
+// TimeMark is each other row of RetentionClock. It says when the transaction in its key was committed, at the latest.
+type TimeMark struct {
+	Time    int64 `json:"time"`    // seconds since 1970
+	Running int64 `json:"running"` // in the seconds of RunningTime
+}
+
+// SeqNoKey returns the key of a row of KeptCounts or RetentionClock. Such keys sort as their numbers do.
+func SeqNoKey(seqno synod.SeqNo) []byte {
+	return fmt.Appendf(nil, "%020d", seqno)
+}
+
+// IsKept reports whether a transaction that writes to a map stays in the ledger below the horizon. That holds for the
+// public maps of the service itself: votes, signatures and the chain of ledger secrets.
+func IsKept(name string) bool {
+	return strings.HasPrefix(name, PublicPrefix+reservedCategory) || strings.HasPrefix(name, SynodPrefix)
+}
