@@ -500,6 +500,26 @@ const actions = new Map();
       },
     },
 
+    // Synod's own: which old transactions of applications the nodes delete. Without arguments they
+    // delete no more. What they have deleted never comes back.
+    set_retention: {
+      check(args) {
+        const limits = {
+          period_seconds: kind.optional(kind.between(1, 100 * 366 * 24 * 60 * 60)),
+          up_to: kind.optional(kind.between(1, Number.MAX_SAFE_INTEGER)),
+        };
+        wants(limits)(args);
+        // A misspelt name must not pass as the wish to stop.
+        const unknown = Object.keys(args).find((name) => !Object.hasOwn(limits, name));
+        if (unknown !== undefined) throw new Error(`${unknown} is not an argument of set_retention: use period_seconds or up_to`);
+      },
+      run({ period_seconds, up_to }) {
+        const table = "synod.retention";
+        if (given(period_seconds) || given(up_to)) row.put(table, { period_seconds: ifGiven(period_seconds), up_to: ifGiven(up_to) });
+        else if (row.get(table) !== undefined) row.drop(table);
+      },
+    },
+
     set_service_configuration: {
       check(args) {
         const settings = {

@@ -86,6 +86,7 @@ var shipped = map[string]map[string]names{
 	"set_sealed_resume":         {tables.SealedResume: switches("allowed")},
 	"set_ledger_signatures":     {tables.LedgerSignatures: switches("cose_only")},
 	"set_bound_shares":          {tables.BoundShares: switches("bound")},
+	"set_retention":             {tables.Retention: namesRetention},
 	"set_seat":                  {tables.Seats: namesSeat},
 	"remove_seat":               {tables.Seats: deletes("seat")},
 	"approve_release":           {releases: namesRelease},

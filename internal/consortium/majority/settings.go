@@ -44,6 +44,14 @@ func namesSeat(args object, c change) bool {
 	return args["seat"] == string(c.Key) && same(object{"host_id": args["host_id"]}, parse(c.Value))
 }
 
+func namesRetention(args object, c change) bool {
+	wants := withoutEmpty(args)
+	if len(wants) == 0 {
+		return c.Deleted
+	}
+	return same(wants, parse(c.Value))
+}
+
 // configures is for an action that changes some fields of the configuration.
 func configures(fields ...string) names {
 	return func(args object, c change) bool {

@@ -69,6 +69,7 @@ var subjects = map[string]string{
 	tables.SealedResume:                 "Resume without recovery shares",
 	tables.BoundShares:                  "Recovery shares",
 	tables.LedgerSignatures:             "Ledger signatures",
+	tables.Retention:                    "Retention",
 	tables.Seats:                        "Seat {key}",
 	tables.SeatNodes:                    "Node in the seat {key}",
 	tables.GovPrefix + "synod.releases": "Release {key}",

@@ -119,6 +119,9 @@ func actionCases(t testing.TB) map[string]actionCase {
 		}}},
 		"set_bound_shares":  {good: args{"bound": true}, bad: map[string][]any{"bound": {nil, 0, 1, "true", args{}}}, omit: []string{"bound"}},
 		"set_sealed_resume": {good: args{"allowed": false}, bad: map[string][]any{"allowed": {nil, 0, 1, "true", args{}}}, omit: []string{"allowed"}},
+		"set_retention": {good: args{"period_seconds": 1, "up_to": 7}, bad: map[string][]any{
+			"period_seconds": {0, -1, 1.5, "30d", true, int64(1) << 32}, "up_to": {0, -1, 1.5, "2.7", true, int64(1) << 53}, "period": {60, nil},
+		}},
 		"set_service_configuration": {good: args{"recovery_threshold": 2, "recent_cose_proposals_window_size": 10}, bad: map[string][]any{
 			"recovery_threshold": {0, 255, 1.5, "2", true}, "recent_cose_proposals_window_size": {0, 10001, 1.5, "2", true}, "reconfiguration_type": {1, true}, "maximum_node_certificate_validity_days": {1}, "consensus": {"CFT"},
 		}},

@@ -57,6 +57,7 @@ func (s *service) known() map[string]any {
 		"set_sealed_resume":                  args{"allowed": true},
 		"set_bound_shares":                   args{"bound": true},
 		"set_ledger_signatures":              args{"cose_only": true},
+		"set_retention":                      args{"period_seconds": 30 * 24 * 60 * 60},
 		"set_service_configuration":          args{"recovery_threshold": 2, "recent_cose_proposals_window_size": 10},
 		"set_service_certificate_validity":   args{"valid_from": from, "validity_period_days": 3},
 		"trigger_ledger_rekey":               nil,

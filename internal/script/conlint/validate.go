@@ -259,6 +259,7 @@ func powerOf(table string) string {
 		{tables.ServiceConfiguration, "service configuration"},
 		{tables.BoundShares, "service configuration"},
 		{tables.LedgerSignatures, "service configuration"},
+		{tables.Retention, "history"},
 		{tables.Service, "service identity"},
 		{"public:ccf.gov.jwt.", "tokens"},
 		{"public:ccf.gov.tls.", "tokens"},
