@@ -1,2 +1,2 @@
-// Package words puts numbers and identifiers into sentences.
+// Package words puts numbers, times and identifiers into sentences.
 package words
