@@ -85,6 +85,8 @@ func (o *overlay) ReadDir(dir string) ([]string, error) {
 	return slices.DeleteFunc(slices.Compact(names), func(name string) bool { return o.gone[filepath.Join(dir, name)] }), err
 }
 
+func (o *overlay) Subdirs(dir string) ([]string, error) { return o.disk.Subdirs(dir) }
+
 func (*overlay) Create(string) (ledger.File, error) { return nil, errors.ErrUnsupported }
 func (*overlay) Lock(string) (io.Closer, error)     { return io.NopCloser(nil), nil }
 func (*overlay) MkdirAll(string) error              { return nil }

@@ -56,6 +56,9 @@ func findTable(r io.ReaderAt, size int64) (table, count int64, err error) {
 	if err := readFull(r, header[:], 0); err != nil {
 		return 0, 0, err
 	}
+	if string(header[:]) == prunedMagic {
+		return 0, 0, corrupt(0, 0, "the file is pruned, so its entries cannot be replayed: a later snapshot has their state")
+	}
 	offset := binary.LittleEndian.Uint64(header[:])
 	if offset == 0 {
 		return size, 0, nil
@@ -111,7 +114,8 @@ type Scanner struct {
 	next      synod.SeqNo
 	view      synod.View // view of the previous entry
 	positions []uint32   // nil for an incomplete chunk
-	first     synod.SeqNo
+	read      int        // number of entries that were read from the file
+	pruned    *stubs     // nil for a whole file
 }
 
 // NewScanner returns a scanner for a chunk of size bytes whose first entry is start. If the
@@ -143,9 +147,16 @@ func (s *Scanner) Next() (*Entry, error) { return s.NextInto(&Entry{}) }
 
 // NextInto is Next for a caller that no longer needs e. It returns e, whose fields and bytes it has overwritten.
 func (s *Scanner) NextInto(e *Entry) (*Entry, error) {
+	if s.pruned != nil {
+		return s.nextPruned(e)
+	}
+	return s.nextInFile(e)
+}
+
+func (s *Scanner) nextInFile(e *Entry) (*Entry, error) {
 	if s.off == s.end {
-		if s.positions != nil && uint64(s.next-s.first) != uint64(len(s.positions)) {
-			return nil, corrupt(s.end, s.next, "%d entries, but %d positions", s.next-s.first, len(s.positions))
+		if s.positions != nil && s.read != len(s.positions) {
+			return nil, corrupt(s.end, s.next, "%d entries, but %d positions", s.read, len(s.positions))
 		}
 		return nil, io.EOF
 	}
@@ -157,7 +168,7 @@ func (s *Scanner) NextInto(e *Entry) (*Entry, error) {
 		return nil, err
 	}
 	h, reason := parseHead(b)
-	switch i := uint64(s.next - s.first); {
+	switch {
 	case reason != "":
 		return nil, s.fault("%s", reason)
 	case h.size > uint64(s.end-s.off):
@@ -166,7 +177,7 @@ func (s *Scanner) NextInto(e *Entry) (*Entry, error) {
 		return nil, s.fault("entry has seqno %d", h.id.SeqNo)
 	case h.id.View < s.view:
 		return nil, s.fault("view goes back from %d to %d", s.view, h.id.View)
-	case s.positions != nil && (i >= uint64(len(s.positions)) || s.off != int64(s.positions[i])):
+	case s.positions != nil && (s.read >= len(s.positions) || s.off != int64(s.positions[s.read])):
 		return nil, s.fault("entry is not where the positions table says")
 	}
 	raw := e.Raw
@@ -183,6 +194,7 @@ func (s *Scanner) NextInto(e *Entry) (*Entry, error) {
 	}
 	s.off += int64(h.size)
 	s.next++
+	s.read++
 	s.view = h.id.View
 	return e, nil
 }

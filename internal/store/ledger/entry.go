@@ -80,6 +80,11 @@ type Entry struct {
 	IV         [12]byte
 	Cipher     []byte // ciphertext of the private domain, often empty
 	Raw        []byte // the whole entry, with its header
+
+	// Pruned marks a stub, which NewScannerByName yields for a dropped entry. A stub has only TxID and Leaf. Its leaf is
+	// that in the next signature's tree. Its view is that of the entry before it, and nothing authenticates it.
+	Pruned   bool
+	stubLeaf [32]byte
 }
 
 // PutHeader writes the header of an entry with size bytes after the header
@@ -249,6 +254,9 @@ func (e *Entry) Digests() (writeSet, leaf [32]byte) {
 }
 
 func (e *Entry) leaf(digest [32]byte) [32]byte {
+	if e.Pruned {
+		return e.stubLeaf
+	}
 	var b [96]byte
 	leaf := append(b[:0], digest[:]...)
 	switch e.Type {

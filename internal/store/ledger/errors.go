@@ -59,6 +59,20 @@ func (e *CorruptError) in(file string, offset int64) *CorruptError {
 	return &c
 }
 
+// PrunedError is the error for an entry that was dropped from its file. It wraps ErrNotFound.
+type PrunedError struct {
+	SeqNo synod.SeqNo
+	Next  synod.SeqNo // the next entry that the log has
+}
+
+// Error names both entries.
+func (e *PrunedError) Error() string {
+	return fmt.Sprintf("entry %d was pruned; the next entry in the ledger is %d", e.SeqNo, e.Next)
+}
+
+// Unwrap makes errors.Is(err, ErrNotFound) true.
+func (e *PrunedError) Unwrap() error { return ErrNotFound }
+
 // IOError is a disk error. Entries that were acknowledged before it are safe.
 type IOError struct {
 	Op   string // "write", "sync", "rename", …

@@ -52,6 +52,36 @@ func (x Excerpt) Read(r io.ReaderAt, size int64, start synod.SeqNo) iter.Seq2[Pl
 	}
 }
 
+// ReadByName is Read for a reader that can do without dropped entries. Of a pruned file, it yields those among the
+// selected entries that remain.
+func (x Excerpt) ReadByName(r io.ReaderAt, size int64, name Name) iter.Seq2[Placed, error] {
+	if name.Pruned == 0 {
+		return x.Read(r, size, name.Start)
+	}
+	return func(yield func(Placed, error) bool) {
+		t, err := readPrunedTable(r, size, name)
+		if err != nil {
+			yield(Placed{}, err)
+			return
+		}
+		first, last := x.Range(name.Start, name.End)
+		from, _ := t.find(first)
+		after, _ := t.find(last + 1)
+		s := scannerAt(r, t.offset(from), t.offset(after), first)
+		for i := from; i < after; i++ {
+			s.next = t.seqno(i)
+			p := Placed{Offset: s.off}
+			p.Entry, err = s.Next()
+			if errors.Is(err, io.EOF) {
+				err = s.fault("entry is not where the positions table says")
+			}
+			if !yield(p, err) || err != nil {
+				return
+			}
+		}
+	}
+}
+
 // seek returns the selected entries, and a scanner at the first of them or shortly before it.
 //
 //nolint:gosec // findTable bounds count, and Range stays within it
@@ -86,7 +116,7 @@ func (x Excerpt) seek(r io.ReaderAt, size int64, start synod.SeqNo) (s *Scanner,
 func scannerAt(r io.ReaderAt, from, end int64, next synod.SeqNo) *Scanner {
 	length := max(end-from, 0)
 	section := io.NewSectionReader(r, from, length)
-	return &Scanner{r: bufio.NewReaderSize(section, int(min(length+entryMin, scanBuffer))), off: from, end: end, next: next, first: next}
+	return &Scanner{r: bufio.NewReaderSize(section, int(min(length+entryMin, scanBuffer))), off: from, end: end, next: next}
 }
 
 // markEvery is the number of entries between two marks.

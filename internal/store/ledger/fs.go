@@ -29,6 +29,8 @@ type FS interface {
 	// ReadDir returns the names of the regular files in a directory, sorted. It fails with
 	// fs.ErrNotExist if the directory is missing.
 	ReadDir(dir string) ([]string, error)
+	// Subdirs returns the names of the directories in a directory, sorted, without links.
+	Subdirs(dir string) ([]string, error)
 	// MkdirAll makes a directory and its parents. All of them survive a crash.
 	MkdirAll(dir string) error
 	// SyncDir makes the names in a directory survive a crash.
@@ -119,6 +121,23 @@ func (disk) ReadDir(dir string) ([]string, error) {
 			mode = info.Mode()
 		}
 		if mode.IsRegular() {
+			names = append(names, e.Name())
+		}
+	}
+	return names, nil
+}
+
+func (disk) Subdirs(dir string) ([]string, error) {
+	if err := hostfile.CheckDir(dir); err != nil {
+		return nil, err
+	}
+	entries, err := os.ReadDir(dir)
+	if err != nil {
+		return nil, err
+	}
+	var names []string
+	for _, e := range entries {
+		if e.IsDir() {
 			names = append(names, e.Name())
 		}
 	}

@@ -51,7 +51,8 @@ type Inspected struct {
 	Bytes      int64
 }
 
-// Verifier checks the entries of one file. next returns them in order, and then io.EOF.
+// Verifier checks the entries of one file. next returns them in order, with a stub for each dropped
+// one, and then io.EOF.
 type Verifier func(next func() (*Entry, error)) error
 
 // ErrInterrupted means that the log was truncated, or files were moved, during Inspect. Call it again.
@@ -69,7 +70,7 @@ func (l *Log) Inspect(seqno synod.SeqNo, committed synod.TxID, verify Verifier) 
 		return Inspected{}, fmt.Errorf("committed entry %d: %w", seqno, ErrNotFound)
 	}
 	epoch, name := l.epoch, c.name
-	s := span{path: c.path(), start: c.start, last: c.end, positions: c.positions, end: c.size}
+	s := span{path: c.path(), start: c.start, last: c.end, positions: c.positions, end: c.size, pruned: name.Pruned}
 	var writing *handle
 	if c.h != nil {
 		writing = c.h.acquire()
@@ -137,5 +138,5 @@ func (s *span) scanner(f File) (*Scanner, error) {
 	if err != nil {
 		return nil, ioError("stat", s.path, err)
 	}
-	return NewScanner(f, size, s.start)
+	return NewScannerByName(f, size, Name{Start: s.start, End: s.last, Pruned: s.pruned})
 }

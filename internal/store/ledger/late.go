@@ -79,11 +79,11 @@ func (l *Log) look() []*chunk {
 		}
 		for _, s := range names {
 			if n, ok := ParseName(s); ok && n.Committed && !n.Recovery && !n.Ignored {
-				found = append(found, &chunk{dir: dir, name: n, start: n.Start, end: n.End, complete: true})
+				found = append(found, committedChunk(dir, n))
 			}
 		}
 	}
-	slices.SortStableFunc(found, func(a, b *chunk) int { return cmp.Compare(a.start, b.start) })
+	slices.SortStableFunc(found, l.preferred)
 	l.mu.RLock()
 	defer l.mu.RUnlock()
 	kept := found[:0]
@@ -92,7 +92,7 @@ func (l *Log) look() []*chunk {
 		case len(kept) > 0 && c.start <= kept[len(kept)-1].end:
 		case l.covers(c.start) || l.covers(c.end):
 		default:
-			if known := l.late.find(c.start); known != nil && known.end == c.end {
+			if known := l.late.find(c.start); known != nil && known.name == c.name {
 				c = known // keeps the file in the cache
 			}
 			kept = append(kept, c)

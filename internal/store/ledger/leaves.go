@@ -81,38 +81,54 @@ func Leaves(r io.ReaderAt, size int64, name Name, fn func(leaf [32]byte) error) 
 // FirstSignature returns the first signature transaction of a committed chunk. It reads only the
 // start of the entries before it.
 func FirstSignature(r io.ReaderAt, size int64, name Name) (*Entry, error) {
+	if name.Pruned != 0 {
+		t, err := readPrunedTable(r, size, name)
+		if err != nil {
+			return nil, err
+		}
+		return t.signatureFrom(r, 0)
+	}
 	end, err := chunkEnd(r, size, name)
 	if err != nil {
 		return nil, err
 	}
 	at := int64(chunkHeader)
 	for seqno := name.Start; seqno <= name.End; seqno++ {
-		b := make([]byte, min(startSize, end-at))
-		if err := readFull(r, b, at); err != nil {
-			return nil, err
+		e, length, err := signatureAt(r, at, end, seqno)
+		if err != nil || e != nil {
+			return e, err
 		}
-		h, err := headAt(b, at, end, seqno)
-		if err != nil {
-			return nil, err
-		}
-		e := &Entry{}
-		if err := e.parseStart(h, b[:min(uint64(len(b)), h.size)]); err != nil {
-			return nil, err
-		}
-		if !e.IsSignature() {
-			at += int64(h.size)
-			continue
-		}
-		if h.size > SignatureMax {
-			return nil, corrupt(at, seqno, "signature transaction of %d bytes", h.size)
-		}
-		whole := make([]byte, h.size)
-		if err := readFull(r, whole, at); err != nil {
-			return nil, err
-		}
-		return ParseEntry(whole)
+		at += length
 	}
 	return nil, corrupt(0, name.Start, "no entry up to %d is a signature", name.End)
+}
+
+// signatureAt returns the size of the entry at a position, and the entry if it is a signature.
+func signatureAt(r io.ReaderAt, at, end int64, seqno synod.SeqNo) (signature *Entry, size int64, err error) {
+	b := make([]byte, min(startSize, end-at))
+	if err := readFull(r, b, at); err != nil {
+		return nil, 0, err
+	}
+	h, err := headAt(b, at, end, seqno)
+	if err != nil {
+		return nil, 0, err
+	}
+	e := &Entry{}
+	if err := e.parseStart(h, b[:min(uint64(len(b)), h.size)]); err != nil {
+		return nil, 0, err
+	}
+	if !e.IsSignature() {
+		return nil, int64(h.size), nil
+	}
+	if h.size > SignatureMax {
+		return nil, 0, corrupt(at, seqno, "signature transaction of %d bytes", h.size)
+	}
+	whole := make([]byte, h.size)
+	if err := readFull(r, whole, at); err != nil {
+		return nil, 0, err
+	}
+	signature, err = ParseEntry(whole)
+	return signature, int64(h.size), err
 }
 
 // chunkEnd returns the end of the entries of a committed chunk. It checks that the positions

@@ -19,6 +19,8 @@ type Chunk struct {
 	Committed bool        `json:"committed"` // according to the file name
 	Complete  bool        `json:"complete"`  // has its positions table
 	Recovery  bool        `json:"recovery"`  // written by a recovery that did not finish
+	// Pruned is the seqno up to which the file has only kept entries, or 0. Such a file is Committed.
+	Pruned synod.SeqNo `json:"pruned,omitempty"`
 	// Copies are the committed files with the same name in later directories.
 	Copies []string `json:"-"`
 }
@@ -60,7 +62,8 @@ func List(dirs ...string) (chunks []Chunk, skipped []string, err error) {
 }
 
 // chunksAmong chooses the files of a ledger by their names. Of several that begin with the same entry, the first
-// with the lowest rank counts. Committed files with different ends are all kept, so that their reader finds the overlap.
+// with the lowest rank counts, and of those the least pruned.
+// Committed files with different ends are all kept, so that their reader finds the overlap.
 func chunksAmong(paths []string) (chunks []Chunk, skipped []string) {
 	var all []Chunk
 	for _, path := range paths {
@@ -69,17 +72,17 @@ func chunksAmong(paths []string) (chunks []Chunk, skipped []string) {
 			skipped = append(skipped, path)
 			continue
 		}
-		all = append(all, Chunk{File: path, First: name.Start, Last: name.End, Committed: name.Committed, Recovery: name.Recovery})
+		all = append(all, Chunk{File: path, First: name.Start, Last: name.End, Committed: name.Committed, Recovery: name.Recovery, Pruned: name.Pruned})
 	}
 	slices.SortStableFunc(all, func(a, b Chunk) int {
-		return cmp.Or(cmp.Compare(a.First, b.First), cmp.Compare(a.rank(), b.rank()), cmp.Compare(a.Last, b.Last))
+		return cmp.Or(cmp.Compare(a.First, b.First), cmp.Compare(a.rank(), b.rank()), cmp.Compare(a.Last, b.Last), cmp.Compare(a.Pruned, b.Pruned))
 	})
 	for _, c := range all {
 		last := len(chunks) - 1
 		switch {
 		case last < 0 || chunks[last].First != c.First:
 			chunks = append(chunks, c)
-		case c.rank() != rankCommitted:
+		case c.rank() != rankCommitted, c.Last == chunks[last].Last && c.Pruned != chunks[last].Pruned:
 			skipped = append(skipped, c.File)
 		case c.Last == chunks[last].Last:
 			chunks[last].Copies = append(chunks[last].Copies, c.File)

@@ -48,6 +48,10 @@ type Log struct {
 	cache *cache
 	lock  io.Closer // lock of the main directory
 
+	// replacing is held while a committed file is replaced or a leftover is removed. Take it before wmu.
+	replacing sync.Mutex
+	receiving atomic.Int32 // number of open Incoming files
+
 	// These fields belong to the writer, who holds wmu.
 	wmu      sync.Mutex
 	active   *chunk // the incomplete chunk, always the newest; nil if none
@@ -63,7 +67,8 @@ type Log struct {
 	first     synod.SeqNo
 	last      synod.SeqNo
 	committed synod.SeqNo
-	epoch     uint64 // number of truncations
+	pruned    synod.SeqNo // see PrunedTo
+	epoch     uint64      // number of truncations
 	closed    bool
 	late      late // used and changed only by readers
 
@@ -87,14 +92,18 @@ type chunk struct {
 	h         *handle  // open for writing; nil unless active
 }
 
+func committedChunk(dir string, name Name) *chunk {
+	return &chunk{dir: dir, name: name, start: name.Start, end: name.End, complete: true}
+}
+
 func (c *chunk) path() string { return filepath.Join(c.dir, c.name.String()) }
 
-// First returns the oldest entry after which no entry is missing, or Last()+1 if the log is
-// empty.
+// First returns the oldest entry after which no entry is missing or dropped, or Last()+1 if there is
+// none. The log can be replayed from there.
 func (l *Log) First() synod.SeqNo {
 	l.mu.RLock()
 	defer l.mu.RUnlock()
-	return l.first
+	return max(l.first, l.pruned+1)
 }
 
 // Last returns the newest entry on disk. If there is none, it returns Config.After.
@@ -168,8 +177,9 @@ func (l *Log) fail(op, file string, err error) error {
 type handle struct {
 	file      File
 	path      string
-	positions []uint32 // positions of a completed chunk; nil if they are only in the file
-	end       int64    // end of the entries
+	positions []uint32     // positions of a completed chunk; nil if they are only in the file
+	end       int64        // end of the entries
+	pruned    *prunedTable // nil for a whole file
 	refs      atomic.Int32
 }
 

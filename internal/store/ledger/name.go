@@ -12,11 +12,13 @@ import (
 //
 //	ledger_<start>                              open, or complete and not yet all committed
 //	ledger_<start>-<end>.committed              every entry committed
+//	ledger_<start>-<end>.pruned_<seqno>         committed, and up to seqno only kept entries; not in CCF
 //	….recovery                                  written during a recovery not yet finished
 //	….ignored                                   set aside
 type Name struct {
 	Start     synod.SeqNo // first entry
 	End       synod.SeqNo // last entry; 0 unless Committed (or a foreign tool wrote it)
+	Pruned    synod.SeqNo // up to here, the file has only kept entries; 0 if it is whole. Implies Committed
 	Committed bool
 	Recovery  bool
 	Ignored   bool
@@ -25,6 +27,7 @@ type Name struct {
 const (
 	prefix          = "ledger_"
 	suffixCommitted = ".committed"
+	suffixPruned    = ".pruned_"
 	suffixRecovery  = ".recovery"
 	suffixIgnored   = ".ignored"
 )
@@ -40,6 +43,7 @@ func ParseName(s string) (Name, bool) {
 	rest, n.Ignored = strings.CutSuffix(rest, suffixIgnored)
 	rest, n.Recovery = strings.CutSuffix(rest, suffixRecovery)
 	rest, n.Committed = strings.CutSuffix(rest, suffixCommitted)
+	rest, upTo, pruned := strings.Cut(rest, suffixPruned)
 	start, end, ranged := strings.Cut(rest, "-")
 	if n.Start, ok = parseSeqNo(start); !ok {
 		return Name{}, false
@@ -52,7 +56,28 @@ func ParseName(s string) (Name, bool) {
 	if n.Committed && !ranged {
 		return Name{}, false
 	}
+	if pruned {
+		n.Pruned, ok = parseSeqNo(upTo)
+		if !ok || n.Committed || n.Recovery || n.Pruned < n.Start || n.Pruned > n.End {
+			return Name{}, false
+		}
+		n.Committed = true
+	}
 	return n, true
+}
+
+// PrunedTo returns the name of a committed file after it is pruned up to a seqno. That is n if there is nothing to do.
+func (n Name) PrunedTo(upTo synod.SeqNo) Name {
+	if upTo >= n.Start {
+		n.Pruned = max(n.Pruned, min(upTo, n.End))
+	}
+	return n
+}
+
+// Whole returns the name that a file had before it was pruned.
+func (n Name) Whole() Name {
+	n.Pruned = 0
+	return n
 }
 
 func parseSeqNo(s string) (synod.SeqNo, bool) {
@@ -67,7 +92,10 @@ func (n Name) String() string {
 		b = append(b, '-')
 		b = strconv.AppendUint(b, uint64(n.End), 10)
 	}
-	if n.Committed {
+	if n.Pruned != 0 {
+		b = append(b, suffixPruned...)
+		b = strconv.AppendUint(b, uint64(n.Pruned), 10)
+	} else if n.Committed {
 		b = append(b, suffixCommitted...)
 	}
 	if n.Recovery {

@@ -157,16 +157,28 @@ func (l *Log) list() (committed, open []*chunk, err error) {
 					return nil, nil, err
 				}
 			case n.Committed && !n.Recovery:
-				committed = append(committed, &chunk{dir: dir, name: n, start: n.Start, end: n.End, complete: true})
+				committed = append(committed, committedChunk(dir, n))
 			case main:
 				open = append(open, &chunk{dir: dir, name: n, start: n.Start})
 			}
 		}
 	}
 	order := func(a, b *chunk) int { return cmp.Compare(a.start, b.start) }
-	slices.SortStableFunc(committed, order)
+	slices.SortStableFunc(committed, l.preferred)
 	slices.SortStableFunc(open, order)
 	return committed, open, nil
+}
+
+// preferred sorts committed chunks by their first entry. Of several copies, one in the main directory comes first,
+// because only that can be pruned. Then the least pruned does: a crash may have ended a Prune, and it runs again.
+func (l *Log) preferred(a, b *chunk) int {
+	elsewhere := func(c *chunk) int {
+		if c.dir == l.cfg.Dir {
+			return 0
+		}
+		return 1
+	}
+	return cmp.Or(cmp.Compare(a.start, b.start), cmp.Compare(elsewhere(a), elsewhere(b)), cmp.Compare(a.name.Pruned, b.name.Pruned))
 }
 
 // addCommitted adds each chunk once, even if there are several copies. A missing chunk is
@@ -186,6 +198,7 @@ func (l *Log) addCommitted(chunks []*chunk) error {
 			}
 		}
 		l.chunks = append(l.chunks, c)
+		l.pruned = max(l.pruned, c.name.Pruned)
 	}
 	return nil
 }

@@ -2,6 +2,7 @@ package ledger
 
 import (
 	"crypto/sha256"
+	"errors"
 	"fmt"
 
 	"synod"
@@ -51,6 +52,10 @@ func (l *Log) SignatureAfter(seqno, last synod.SeqNo) (found synod.SeqNo, err er
 			}
 			return nil
 		})
+		if dropped, ok := errors.AsType[*PrunedError](err); ok {
+			least += int64(dropped.Next-next) * sha256.Size //nolint:gosec // both are in one file
+			next, err = dropped.Next, nil
+		}
 	}
 	return found, err
 }

@@ -14,7 +14,7 @@ import (
 // Read returns the entries from..to. It returns fewer if the log ends earlier or if their
 // size would exceed maxBytes (0: no limit), but at least the first one. The error is
 // ErrNotFound if the log does not have the entry from, and a *CorruptError if a file is
-// damaged. The caller owns the slices.
+// damaged. If from was dropped, the error is a *PrunedError; a later dropped entry ends the result. The caller owns the slices.
 func (l *Log) Read(from, to synod.SeqNo, maxBytes int) ([][]byte, error) {
 	var entries [][]byte
 	size := 0
@@ -140,8 +140,9 @@ type span struct {
 	start     synod.SeqNo // the entry of positions[0]
 	last      synod.SeqNo // last readable entry
 	positions []uint32
-	end       int64 // end of the entries
-	late      bool  // the chunk was added to a read-only directory after Open
+	end       int64       // end of the entries
+	pruned    synod.SeqNo // from the file's name
+	late      bool        // the chunk was added to a read-only directory after Open
 }
 
 func (s *span) offset(seqno synod.SeqNo) int64 {
@@ -157,12 +158,27 @@ func (s *span) locate(from, to synod.SeqNo) error {
 	if s.positions != nil {
 		return nil
 	}
+	if s.h.pruned != nil {
+		return s.locateRun(from)
+	}
 	to = min(to, s.last)
 	positions, err := readPositions(s.h.file, s.end, int64(from-s.start), int64(min(to+1, s.last)-from)+1) //nolint:gosec // load has compared the numbers with the file's size
 	if err != nil {
 		return s.h.unreadable(err)
 	}
 	s.start, s.positions = from, positions
+	return nil
+}
+
+// locateRun narrows the span of a pruned file to the entries from one on, up to the next dropped one.
+func (s *span) locateRun(from synod.SeqNo) error {
+	t := s.h.pruned
+	i, found := t.find(from)
+	if !found {
+		return &PrunedError{SeqNo: from, Next: t.seqno(i)}
+	}
+	s.start, s.last = from, t.runEnd(i)
+	s.positions, s.end = t.positions[i:], t.end
 	return nil
 }
 
@@ -216,7 +232,7 @@ func (l *Log) at(seqno, to synod.SeqNo, fn func(span) error) error {
 		epoch := l.epoch
 		var s span
 		if c != nil {
-			s = span{path: c.path(), start: c.start, last: min(c.end, l.last), positions: c.positions, end: c.size}
+			s = span{path: c.path(), start: c.start, last: min(c.end, l.last), positions: c.positions, end: c.size, pruned: c.name.Pruned}
 			if c.h != nil {
 				s.h = c.h.acquire()
 			}
@@ -226,13 +242,16 @@ func (l *Log) at(seqno, to synod.SeqNo, fn func(span) error) error {
 			if c = l.missing(seqno); c == nil {
 				return fmt.Errorf("entry %d: %w", seqno, ErrNotFound)
 			}
-			s = span{path: c.path(), start: c.start, last: c.end, late: true}
+			s = span{path: c.path(), start: c.start, last: c.end, pruned: c.name.Pruned, late: true}
 		}
 
 		err := l.use(c, &s, epoch, func(s span) error {
 			err := s.locate(seqno, to)
 			if err == nil {
 				return fn(s)
+			}
+			if errors.Is(err, ErrNotFound) { // the entry was dropped
+				return err
 			}
 			l.cache.drop(c) // the operator may replace the file
 			if s.late {
@@ -285,15 +304,17 @@ func (l *Log) use(c *chunk, s *span, epoch uint64, fn func(span) error) error {
 // have moved it to a read-only directory. openChunk tries the names in the order in which a
 // file can get them, so it also finds a file that is renamed at the same time.
 func (l *Log) openChunk(dir string, s *span) (*handle, error) {
-	name := Name{Start: s.start, End: s.last, Committed: true}
-	final := name.String()
-	name.Recovery = true
+	final := Name{Start: s.start, End: s.last, Pruned: s.pruned, Committed: true}
 	paths := []string{s.path}
-	for _, later := range []string{name.String(), Name{Start: s.start}.String(), final} {
-		paths = append(paths, filepath.Join(dir, later))
+	if final.Pruned == 0 {
+		recovering := final
+		recovering.Recovery = true
+		for _, later := range []Name{recovering, {Start: s.start}, final} {
+			paths = append(paths, filepath.Join(dir, later.String()))
+		}
 	}
 	for _, dir := range l.cfg.ReadOnlyDirs {
-		paths = append(paths, filepath.Join(dir, final))
+		paths = append(paths, filepath.Join(dir, final.String()))
 	}
 	for _, path := range paths {
 		f, err := l.fs.Open(path, false)
@@ -308,7 +329,7 @@ func (l *Log) openChunk(dir string, s *span) (*handle, error) {
 			h.positions, h.end = s.positions, s.end
 			return h, nil
 		}
-		if err := h.load(s.start, s.last); err != nil {
+		if err := h.load(final); err != nil {
 			return nil, errors.Join(err, h.release())
 		}
 		return h, nil
@@ -318,18 +339,22 @@ func (l *Log) openChunk(dir string, s *span) (*handle, error) {
 
 // load finds the positions of a completed chunk. It checks that their number matches the
 // number of entries.
-func (h *handle) load(start, end synod.SeqNo) error {
+func (h *handle) load(name Name) error {
 	size, err := h.file.Size()
 	if err != nil {
 		return ioError("stat", h.path, err)
+	}
+	if name.Pruned != 0 {
+		h.pruned, err = readPrunedTable(h.file, size, name)
+		return h.unreadable(err)
 	}
 	var count int64
 	h.end, count, err = findTable(h.file, size)
 	if err == nil && count == 0 {
 		err = corrupt(0, 0, "a committed ledger file cannot be read: invalid table offset (0)")
 	}
-	if err == nil && synod.SeqNo(count) != end-start+1 { //nolint:gosec // a count is not negative
-		err = corrupt(0, 0, "%d positions for the entries %d to %d", count, start, end)
+	if err == nil && synod.SeqNo(count) != name.End-name.Start+1 { //nolint:gosec // a count is not negative
+		err = corrupt(0, 0, "%d positions for the entries %d to %d", count, name.Start, name.End)
 	}
 	return h.unreadable(err)
 }

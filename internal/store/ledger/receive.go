@@ -45,10 +45,13 @@ func (l *Log) Missing() (from, to synod.SeqNo) {
 	return from, to
 }
 
-// Oldest returns the oldest entry after which no entry is missing. Unlike First, it counts the
-// chunks that were added to the read-only directories after Open.
+// Oldest returns the oldest entry after which no entry is missing. Unlike First, it counts pruned files,
+// and the chunks that were added to the read-only directories after Open.
 func (l *Log) Oldest() synod.SeqNo {
-	if l.First() > 1 {
+	l.mu.RLock()
+	first := l.first
+	l.mu.RUnlock()
+	if first > 1 {
 		l.missing(0) // searches again, if lookEvery has passed
 	}
 	l.mu.RLock()
@@ -107,13 +110,15 @@ func (l *Log) Receive(name Name) (*Incoming, error) {
 	if err != nil {
 		return nil, ioError("open", path, err)
 	}
+	l.receiving.Add(1)
 	return &Incoming{File: f, log: l, name: name, path: path}, nil
 }
 
 // ErrOverlap means that a chunk has entries that the log already has in another chunk.
 var ErrOverlap = errors.New("overlaps with a ledger file of this node")
 
-// lacks returns an error if a chunk overlaps with another one of the log.
+// lacks returns an error if a chunk overlaps with another one of the log. The same range is no overlap, however
+// far each is pruned.
 func (l *Log) lacks(name Name) error {
 	l.mu.RLock()
 	defer l.mu.RUnlock()
@@ -121,7 +126,7 @@ func (l *Log) lacks(name Name) error {
 		return fmt.Errorf("%s %w", name, ErrOverlap)
 	}
 	for _, c := range l.chunks {
-		if !c.aside && c.start <= name.End && name.Start <= c.end && c.name != name {
+		if !c.aside && c.start <= name.End && name.Start <= c.end && c.name.Whole() != name.Whole() {
 			return fmt.Errorf("%s %w: %s", name, ErrOverlap, c.path())
 		}
 	}
@@ -138,10 +143,12 @@ func (in *Incoming) WriteAt(p []byte, off int64) (int, error) {
 func (in *Incoming) Sync() error { return ioError("sync", in.path, in.File.Sync()) }
 
 // Keep adds the chunk to the log. The caller has verified its content. When Keep returns nil, the
-// chunk is on disk under its final name, and readable. An existing file with this name is
+// chunk is on disk under its final name, and readable. The log's file with this range is
 // replaced. After an error, the caller must still call Close or Discard.
 func (in *Incoming) Keep() error {
 	l := in.log
+	l.replacing.Lock()
+	defer l.replacing.Unlock()
 	if err := l.lacks(in.name); err != nil {
 		return err
 	}
@@ -155,17 +162,24 @@ func (in *Incoming) Keep() error {
 	if err := l.fs.SyncDir(l.cfg.Dir); err != nil {
 		return ioError("sync", l.cfg.Dir, err)
 	}
-	l.adopt(&chunk{dir: l.cfg.Dir, name: in.name, start: in.name.Start, end: in.name.End, complete: true})
+	old, _ := l.CommittedChunk(in.name.Start)
+	l.wmu.Lock()
+	l.adopt(committedChunk(l.cfg.Dir, in.name))
+	l.wmu.Unlock()
+	if old != in.name && old.Whole() == in.name.Whole() { // else the next Open could prefer the damaged file
+		if err := l.removeReplaced(filepath.Join(l.cfg.Dir, old.String())); err != nil {
+			return err
+		}
+	}
 	return in.Close()
 }
 
 // adopt adds a committed chunk that is older than the log. It replaces a chunk with the same
-// entries, and those that a Skip has moved.
+// entries, and those that a Skip has moved. The caller holds wmu.
 func (l *Log) adopt(c *chunk) {
-	l.wmu.Lock()
-	defer l.wmu.Unlock()
 	l.mu.Lock()
 	defer l.mu.Unlock()
+	l.pruned = max(l.pruned, c.name.Pruned)
 	kept := make([]*chunk, 0, len(l.chunks)+1)
 	for _, other := range l.chunks {
 		if other.start >= c.start && other.end <= c.end {
@@ -225,6 +239,7 @@ func (in *Incoming) Close() error {
 	}
 	f := in.File
 	in.File = nil
+	in.log.receiving.Add(-1)
 	return ioError("close", in.name.String(), f.Close())
 }
 

@@ -13,6 +13,7 @@ import (
 // chunks of one directory on the machine's disk.
 type WalkOptions struct {
 	Uncommitted bool // also chunks without a committed name
+	Pruned      bool // also pruned files, with a stub for each dropped entry; otherwise such a file is an error
 	FS          FS   // nil means Disk()
 
 	// Start is the first entry to report; 0 means the first one. Earlier chunks are not
@@ -115,7 +116,11 @@ func (w *walker) entries(file Chunk, f File) error {
 	if err != nil {
 		return ioError("stat", file.File, err)
 	}
-	s, err := NewScanner(f, size, file.First)
+	name := file.Name()
+	if !w.opts.Pruned {
+		name = name.Whole()
+	}
+	s, err := NewScannerByName(f, size, name)
 	var bad *CorruptError
 	if errors.As(err, &bad) {
 		bad.Tail = size < chunkHeader // the node stopped while it created the chunk
@@ -127,7 +132,7 @@ func (w *walker) entries(file Chunk, f File) error {
 	if file.Committed && !s.Complete() {
 		return fault(corrupt(0, file.First, "committed chunk without a positions table"))
 	}
-	s.view = w.view
+	s.view = max(s.view, w.view)
 	for {
 		at := s.Offset()
 		e, err := s.Next()

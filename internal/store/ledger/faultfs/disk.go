@@ -251,6 +251,23 @@ func (d *Disk) ReadDir(dir string) ([]string, error) {
 	return names, nil
 }
 
+// Subdirs implements ledger.FS.
+func (d *Disk) Subdirs(dir string) ([]string, error) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if d.crashed {
+		return nil, ErrCrashed
+	}
+	var names []string
+	for path := range d.dirs {
+		if filepath.Dir(path) == dir {
+			names = append(names, filepath.Base(path))
+		}
+	}
+	slices.Sort(names)
+	return names, nil
+}
+
 // MkdirAll implements ledger.FS.
 func (d *Disk) MkdirAll(dir string) error {
 	d.mu.Lock()

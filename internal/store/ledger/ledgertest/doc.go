@@ -1,2 +1,3 @@
-// Package ledgertest takes snapshot files apart for tests. Nodes never hold a whole file in memory.
+// Package ledgertest takes snapshot files apart for tests, and prunes and forges ledger files. Nodes never hold a whole
+// file in memory.
 package ledgertest
