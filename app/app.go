@@ -25,6 +25,7 @@ type App struct {
 	bodyMax      int64
 	accessTables []string
 	credentials  CredentialLister
+	horizonStep  HorizonStep
 }
 
 // Resolver finds endpoints that are not declared in Go, such as those of a JavaScript

@@ -190,4 +190,7 @@ func (c *Context) Fail(e *synod.Error) {
 	keep := c.resp.Header
 	c.resp = Response{Status: e.Status, Header: keep, Body: body}
 	c.resp.Header.Set("content-type", "application/json")
+	if e.Code == synod.CodeHistoryGone {
+		c.resp.Header.Set(HorizonHeader, c.Horizon().String())
+	}
 }

@@ -81,7 +81,7 @@ func shownName(name string) string {
 // first transaction of the service. If the transaction is not committed, the response is 404
 // TransactionPendingOrUnknown or TransactionInvalid. If the node's ledger lacks the
 // transactions after it, the response is 404 ResourceNotFound, or 503 HistoryNotReady
-// while the node fetches them. Every ten seconds, the feed sends an ID without an event.
+// while the node fetches them. If they are not above the horizon, it is 410 HistoryGone. Every ten seconds, the feed sends an ID without an event.
 // Clients resume from the last ID that they received.
 //
 // The node regularly checks that the caller may still follow the feed. If not, the feed
@@ -113,7 +113,11 @@ func ServeChanges(c *Context, f Feed) error {
 		return err
 	}
 	q := FeedQuery{After: after, Maps: f.Maps, MapsOnly: f.Event == nil, Caller: c.Caller.key()}
-	if err := h.Admits(q); err != nil {
+	err = h.Admits(q)
+	if errors.As(err, new(*synod.Error)) {
+		return err
+	}
+	if err != nil {
 		c.SetHeader("retry-after", feedRetry)
 		return synod.Errorf(503, synod.CodeTooManyFeeds, "%s: retry later, or use another node.", err)
 	}

@@ -68,6 +68,9 @@ const DefaultExpiry = 30 * time.Minute
 // History reads past transactions of the service, decrypted and verified with the service's
 // signatures. It is safe for concurrent use.
 //
+// Up to Context.Horizon, reads fail with 410 HistoryGone. Only transactions that wrote the service's own public
+// maps can still be read, and show only those writes.
+//
 // The application chooses a handle for each request. To continue a request, repeat it with the
 // same handle. A request for other transactions with the same handle replaces the first one.
 // Fetched transactions are kept until the handle expires or is dropped, or until other
@@ -88,7 +91,8 @@ type History interface {
 	//
 	// The node builds the maps from the ledger at the first call, and then keeps them, with
 	// the last 65536 transactions. Reads in that range cost as much as reads of the current
-	// state. For other transactions the node builds the maps from a checkpoint.
+	// state. For other transactions the node builds the maps from a checkpoint. In a service with a
+	// horizon, past states begin at the node's oldest snapshot above it.
 	//
 	// The error is ErrNotYet, the error of read, or it describes what is wrong with the
 	// request or with the ledger. If the node's ledger lacks its beginning, the error wraps
@@ -104,7 +108,7 @@ type History interface {
 	// the first error of tell or alive, the error of ctx,
 	// ErrTooManyFeeds, or a fault of the ledger.
 	Changes(ctx context.Context, q FeedQuery, tell func(*State) error, alive func(upTo synod.TxID) error) error
-	// Admits returns ErrTooManyFeeds if Changes would return it now.
+	// Admits returns ErrTooManyFeeds if Changes would return it now, or 410 HistoryGone.
 	Admits(q FeedQuery) error
 	// Resumable returns nil if Changes can continue after this transaction. The zero ID
 	// asks for the first transaction. Otherwise the error is a *synod.Error with the

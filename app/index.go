@@ -13,6 +13,7 @@ type Index struct {
 	Map  string
 	// FromStart begins with the first transaction of the service: after a start, the node
 	// reads the ledger in the background. Otherwise the index begins with new transactions.
+	// Of the transactions up to Context.Horizon, it gets only the writes that are still in the state.
 	FromStart bool
 	// Apply receives the writes of each transaction to the map, in order. It must be fast,
 	// because it can run on the goroutine that commits. It must not keep or change the
@@ -65,7 +66,7 @@ type KeyQuery struct {
 	Last  bool
 	// Panicked selects, instead of those of a key, the transactions on which Index.Keys has panicked.
 	Panicked bool
-	// Ready leaves out the transactions above Node.Indexed, instead of failing for them.
+	// Ready leaves out the transactions above Node.Indexed and those up to the horizon, instead of failing for them.
 	Ready bool
 }
 

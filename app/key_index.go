@@ -80,6 +80,9 @@ var ErrIndexFull = errors.New("the index is full")
 // Find leaves nothing out. If the node does not know a part of the range yet, or lacks a ledger file for
 // it, the error wraps ErrNotYet. A handler that returns it responds 503 HistoryNotReady, with retry-after
 // and the reason.
+//
+// With from at 0 or 1, the search begins after Context.Horizon. Any other range that reaches down to the horizon, and
+// one that ends there, fails with 410 HistoryGone.
 func (ix *KeyIndex) Find(c *Context, key []byte, from, to synod.SeqNo, limit int) ([]synod.SeqNo, error) {
 	return ix.find(c, KeyQuery{Key: key, From: from, To: to, Limit: limit})
 }
@@ -90,6 +93,14 @@ func (ix *KeyIndex) FindLast(c *Context, key []byte, from, to synod.SeqNo, limit
 }
 
 func (ix *KeyIndex) find(c *Context, q KeyQuery) ([]synod.SeqNo, error) {
+	horizon := c.Horizon()
+	if q.From <= 1 && q.To > horizon.SeqNo {
+		q.From = horizon.SeqNo + 1
+	}
+	first := max(q.From, 1)
+	if first <= min(q.To, horizon.SeqNo) {
+		return nil, HistoryGone(horizon)
+	}
 	found, err := ix.findComplete(c, q)
 	if !errors.Is(err, ErrNotYet) {
 		return found, err

@@ -178,7 +178,7 @@ func (n *Node) newHistory() *historical.History {
 	return historical.New(historical.Config{
 		Entries: n.replica.Entries, SignatureAfter: n.replica.SignatureAfter, ViewOf: n.replica.ViewOf,
 		Status: n.replica.Status, Committed: n.replica.Committed, Moved: n.replica.CommitMoved,
-		Files: n.ledger, Fetched: fetched, Stuck: n.backfill.Stuck,
+		Files: n.ledger, Snapshots: n.snapshots, Fetched: fetched, Stuck: n.backfill.Stuck,
 		Loading: func() bool { return n.life.Startup() == core.StateReadingPrivateLedger },
 		Store:   n.store, Hidden: n.life.PrivateHidden, OnHardware: n.gate.OnHardware, Tree: n.tree, Secrets: n.gate.LedgerSecrets(),
 		Service: n.service.Certificate, Endorse: n.gate.EndorseFormer, SignRoot: n.id.SignRoot, Logger: n.log.Logger,

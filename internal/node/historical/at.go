@@ -67,6 +67,10 @@ func (h *History) At(seqno synod.SeqNo, maps []string, read func(r app.Reader) e
 	if err := h.available(h.upTo(seqno)); err != nil {
 		return err
 	}
+	horizon := h.horizon()
+	if seqno <= horizon {
+		return h.gone(horizon)
+	}
 	t, err := h.timeline(maps, seqno)
 	if err != nil {
 		return err
@@ -194,7 +198,7 @@ func (h *History) build(t *timeline, seqno synod.SeqNo) error {
 	defer timer.Stop()
 	select {
 	case err := <-done:
-		if errors.Is(err, ErrNotBelieved) {
+		if errors.Is(err, ErrNotBelieved) || errors.Is(err, errSnapshot) {
 			t.forget() // not before a caller has the error, or each retry would begin again
 		}
 		if errors.Is(err, ledger.ErrNotFound) {
@@ -214,10 +218,10 @@ func (t *timeline) advance(ctx context.Context, seqno synod.SeqNo) error {
 		return app.ErrNotYet
 	}
 	defer t.building.Unlock()
-	if t.scanner == nil {
-		if err := t.start(); err != nil {
+	if t.scanner == nil && t.failed == nil {
+		t.failed = t.start(seqno)
+		if t.failed != nil && !errors.Is(t.failed, errSnapshot) { // a load takes longer than a caller waits
 			t.forget()
-			return err
 		}
 	}
 	for t.store.Tip().SeqNo < seqno {

@@ -47,22 +47,22 @@ func (h *History) Ballots(ctx context.Context, after, to synod.SeqNo) (*founding
 		if page.UpTo == to {
 			break
 		}
-		entries, err := h.entries(page.UpTo+1, last)
+		r, err := h.remaining(page.UpTo+1, last)
 		if errors.Is(err, ledger.ErrNotFound) {
 			err = laterError(fmt.Sprintf("this node lacks the ledger file with entry %d", page.UpTo+1))
 		}
 		if err != nil {
 			return nil, err
 		}
-		for _, e := range entries {
+		for _, e := range r.entries {
 			writes := writesOfGovernance(e)
 			if writes != nil {
 				page.Transactions = append(page.Transactions, founding.Transaction{SeqNo: e.TxID.SeqNo, Writes: writes})
 				found += len(e.PublicMaps)
 			}
 			read += len(e.Raw)
-			page.UpTo = e.TxID.SeqNo
 		}
+		page.UpTo = r.upTo
 	}
 	return page, nil
 }

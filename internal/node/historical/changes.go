@@ -107,8 +107,12 @@ func (h *History) farBehind(seqno synod.SeqNo) bool {
 	return seqno+behindBy < h.cfg.Committed().SeqNo
 }
 
-// Admits returns an error if too many feeds are open. See app.History.
+// Admits returns an error if too many feeds are open, or if the feed begins too early. See app.History.
 func (h *History) Admits(q app.FeedQuery) error {
+	err := h.refuseFeed(q.Maps, q.After+1)
+	if err != nil {
+		return err
+	}
 	h.feeds.mu.Lock()
 	defer h.feeds.mu.Unlock()
 	if !h.feeds.admits(q.Caller, h.farBehind(q.After)) {
@@ -207,7 +211,7 @@ type feed struct {
 // read reads some of the transactions up to last. It calls tell for those that wrote to the
 // maps. The channel is closed when the feed may read again.
 func (f *feed) read(ctx context.Context, last synod.SeqNo) (<-chan struct{}, error) {
-	var states []*state
+	var read changes
 	var wait <-chan struct{}
 	var err error
 	reads := true
@@ -216,7 +220,7 @@ func (f *feed) read(ctx context.Context, last synod.SeqNo) (<-chan struct{}, err
 		last, reads, err = f.skip(ctx, list, last)
 	}
 	if reads {
-		states, wait, err = f.fetch(ctx, last)
+		read, wait, err = f.fetch(ctx, last)
 	}
 	if err != nil {
 		return nil, f.h.feedError(f.next, err)
@@ -224,8 +228,10 @@ func (f *feed) read(ctx context.Context, last synod.SeqNo) (<-chan struct{}, err
 	if wait != nil {
 		return wait, nil
 	}
-	defer f.h.feedMemory.add(f.caller, -weightOf(states))
-	return atOnce, f.tellAll(ctx, states)
+	defer f.h.feedMemory.add(f.caller, -weightOf(read.states))
+	err = f.tellAll(ctx, read.states)
+	f.next = max(f.next, read.upTo+1)
+	return atOnce, err
 }
 
 func (f *feed) tellAll(ctx context.Context, states []*state) error {
@@ -233,7 +239,6 @@ func (f *feed) tellAll(ctx context.Context, states []*state) error {
 		if err := ctx.Err(); err != nil {
 			return err
 		}
-		f.next = s.id.SeqNo + 1
 		if slices.ContainsFunc(f.maps, func(name string) bool { m := s.find(name); return len(m.Writes)+len(m.Removes) > 0 }) {
 			if err := f.tell(s.shown); err != nil {
 				return err
@@ -250,7 +255,7 @@ func (h *History) feedError(next synod.SeqNo, err error) error {
 		next = max(next, fault.file.Start)
 	}
 	switch {
-	case errors.Is(err, ledger.ErrNotFound):
+	case errors.Is(err, ledger.ErrNotFound) && !isPruned(err):
 		return h.missing(next)
 	case isOfFile:
 		text := fmt.Sprintf("The feed cannot continue with transaction %d: %s.", next, fault)
@@ -316,12 +321,13 @@ func (h *History) Resumable(id synod.TxID) error {
 	}
 }
 
-// checkHeld returns nil if the ledger has an entry, or if the entry does not exist yet.
+// checkHeld returns nil if the ledger has the file of an entry, or if the entry does not exist yet.
 func (h *History) checkHeld(seqno synod.SeqNo) error {
 	if seqno > h.cfg.Committed().SeqNo {
 		return nil
 	}
-	if _, err := h.cfg.Entries(seqno, seqno, 1); errors.Is(err, ledger.ErrNotFound) {
+	_, err := h.cfg.Entries(seqno, seqno, 1)
+	if errors.Is(err, ledger.ErrNotFound) && !isPruned(err) {
 		return h.missing(seqno)
 	}
 	return nil

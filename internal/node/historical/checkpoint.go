@@ -5,6 +5,7 @@ import (
 
 	"synod"
 	"synod/internal/crypto/merkle"
+	"synod/internal/store/kv"
 )
 
 const (
@@ -26,7 +27,7 @@ type checkpoints struct {
 // checkpoint is the state of some maps after a signature. It never changes.
 type checkpoint struct {
 	at   synod.TxID
-	tree []byte // the serialised tree over all entries up to at
+	tree []byte // the serialised tree over all entries up to at; nil in a service with a horizon
 	maps []savedMap
 	size int64
 }
@@ -117,16 +118,23 @@ func (t *timeline) save() {
 }
 
 func (t *timeline) checkpoint() (*checkpoint, error) {
+	p := checkpointOf(t.store, t.maps, t.store.Tip())
 	tree := t.scanner.tree
-	p := &checkpoint{at: t.store.Tip()}
-	var err error
-	if p.tree, err = tree.Serialise(tree.MaxIndex(), tree.MaxIndex()); err != nil {
-		return nil, err
+	if tree == nil {
+		return p, nil
 	}
-	p.size = int64(len(p.tree))
-	tx := t.store.Begin()
+	var err error
+	p.tree, err = tree.Serialise(tree.MaxIndex(), tree.MaxIndex())
+	p.size += int64(len(p.tree))
+	return p, err
+}
+
+// checkpointOf copies some maps of a store whose newest transaction is at.
+func checkpointOf(store *kv.Store, maps []string, at synod.TxID) *checkpoint {
+	p := &checkpoint{at: at}
+	tx := store.Begin()
 	defer tx.Release()
-	for _, name := range t.maps {
+	for _, name := range maps {
 		m := savedMap{name: name}
 		var arena []byte
 		tx.EachKey(name, func(key, value []byte, version synod.SeqNo) bool {
@@ -139,28 +147,43 @@ func (t *timeline) checkpoint() (*checkpoint, error) {
 		})
 		p.maps = append(p.maps, m)
 	}
-	return p, nil
+	return p
 }
 
-// start loads the checkpoint at the beginning of the timeline, if there is one.
-func (t *timeline) start() error {
+// start loads the checkpoint at the beginning of the timeline, if there is one. A request waits for seqno.
+func (t *timeline) start(seqno synod.SeqNo) (err error) {
 	p := t.begin
 	t.begin = nil
-	if p == nil {
-		t.scanner = t.h.newScanner(0)
-	} else {
-		tree, err := merkle.Deserialise(p.tree)
-		if err != nil {
-			return fmt.Errorf("a checkpoint's tree: %w", err)
-		}
-		t.scanner = &scanner{h: t.h, tree: tree, next: p.at.SeqNo + 1, upTo: p.at.SeqNo, after: p.at.SeqNo}
-		if err := t.load(p); err != nil {
-			return err
-		}
-		t.live = p.size
+	horizon := t.h.horizon()
+	if p == nil && horizon > 0 {
+		p, err = t.fromSnapshot(horizon, seqno)
 	}
-	t.scanner.whole = true
+	if err != nil {
+		return err
+	}
+	s := t.h.newScanner(0)
+	if p != nil {
+		s, err = t.resume(p)
+	}
+	if err != nil {
+		return err
+	}
+	s.whole = true
+	t.scanner = s
 	return t.h.chargeTimeline(t, t.size())
+}
+
+// resume loads a checkpoint, and returns the scanner for the entries after it.
+func (t *timeline) resume(p *checkpoint) (_ *scanner, err error) {
+	s := t.h.newScannerAfter(p.at.SeqNo)
+	if p.tree != nil {
+		s.tree, err = merkle.Deserialise(p.tree)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("a checkpoint's tree: %w", err)
+	}
+	t.live = p.size
+	return s, t.load(p)
 }
 
 func (t *timeline) load(p *checkpoint) error {

@@ -99,6 +99,11 @@ func (h *History) committedRoot(seqno synod.SeqNo) (last synod.SeqNo, root [32]b
 // fed this node until then. The caller holds mu.
 func (h *History) forgetPast(upTo synod.SeqNo) {
 	h.skipped.Store(uint64(upTo))
+	h.dropAll()
+}
+
+// dropAll drops all transactions and past states in memory. The caller holds mu.
+func (h *History) dropAll() {
 	for _, r := range h.requests {
 		h.drop(r)
 	}

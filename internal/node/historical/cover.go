@@ -12,16 +12,25 @@ import (
 	"synod/internal/store/ledger"
 )
 
-// fetchChanges reads and verifies at least one of the adjacent transactions from..to, for a feed. It decrypts
+// changes are the transactions of one read of a feed.
+type changes struct {
+	states []*state
+	upTo   synod.SeqNo // the service has no others up to here
+}
+
+// fetchChanges reads and verifies the first of the transactions from..to, for a feed. It decrypts
 // them only if private is true. It makes no proofs: if a reader asks for one, the entry is read again.
-func (h *History) fetchChanges(from, to synod.SeqNo, private bool) ([]*state, error) {
-	entries, err := h.entries(from, to)
+func (h *History) fetchChanges(from, to synod.SeqNo, private bool) (changes, error) {
+	r, err := h.remaining(from, to)
 	if err != nil {
-		return nil, err
+		return changes{}, err
 	}
-	entries = toSignature(entries) // so that nothing has to be read ahead
+	entries := toSignature(r.entries) // so that nothing has to be read ahead
+	if len(entries) < len(r.entries) {
+		r.upTo = entries[len(entries)-1].TxID.SeqNo
+	}
 	if err := h.cover(entries); err != nil {
-		return nil, err
+		return changes{}, err
 	}
 	states := make([]*state, len(entries))
 	for i, e := range entries {
@@ -33,7 +42,10 @@ func (h *History) fetchChanges(from, to synod.SeqNo, private bool) ([]*state, er
 			s.maps, err = kv.DecodeDomain(e.PublicMaps, true)
 		}
 		if err != nil {
-			return nil, h.notBelieved(e.TxID.SeqNo, err)
+			return changes{}, h.notBelieved(e.TxID.SeqNo, err)
+		}
+		if r.isBelow {
+			s.maps = onlyKept(s.maps)
 		}
 		s.finish(h)
 		s.shown = app.NewState(s, func() (*app.Proof, error) {
@@ -45,10 +57,10 @@ func (h *History) fetchChanges(from, to synod.SeqNo, private bool) ([]*state, er
 		}, s.eachDeleted)
 		states[i] = s
 	}
-	return states, nil
+	return changes{states, r.upTo}, nil
 }
 
-// cover verifies adjacent entries, from the last to the first. The tree in a signature has the leaves of the
+// cover verifies ascending entries, from the last to the first. The tree in a signature has the leaves of the
 // entries before it, back to an earlier signature. A leaf is a digest of the whole entry, so that earlier signature
 // is then genuine too, with its tree. Only an entry whose leaf is in no such tree needs a confirmed signature.
 //

@@ -28,5 +28,6 @@
 //
 // Reading order: history.go, request.go, fetch.go, signature.go, signature_cache.go, confirm.go, proven.go, secret.go,
 // state.go, proof.go, later.go, service.go, root.go, ballots.go; file_error.go; for_indexes.go, scan.go, follow.go and prepare.go for indexes;
-// at.go, checkpoint.go, changes.go, listed.go, governance.go, feed_memory.go, cover.go; verify_file.go for the scrubber.
+// at.go, checkpoint.go, changes.go, listed.go, governance.go, feed_memory.go, cover.go; verify_file.go for the scrubber;
+// horizon.go, kept.go, at_snapshot.go, follow_horizon.go and for_retention.go for a service with a horizon.
 package historical

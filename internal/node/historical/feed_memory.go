@@ -1,6 +1,7 @@
 package historical
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"runtime"
@@ -60,28 +61,30 @@ func (m *feedMemory) add(caller string, bytes int64) {
 
 // fetch reads some of the transactions up to last, and counts them until the caller releases their
 // weight. If there is no room, it returns only a channel to wait for.
-func (f *feed) fetch(ctx context.Context, last synod.SeqNo) (states []*state, wait <-chan struct{}, err error) {
+func (f *feed) fetch(ctx context.Context, last synod.SeqNo) (read changes, wait <-chan struct{}, err error) {
 	m := f.h.feedMemory
 	select {
 	case m.reading <- struct{}{}:
 	case <-ctx.Done():
-		return nil, nil, ctx.Err()
+		return read, nil, ctx.Err()
 	}
 	defer func() { <-m.reading }()
 	wait = m.full(f.caller)
 	if wait != nil {
-		return nil, wait, nil
+		return read, wait, nil
 	}
-	states, err = f.h.fetchChanges(f.next, last, f.private)
+	read, err = f.h.fetchChanges(f.next, last, f.private)
 	fault, isOfFile := errors.AsType[*FileError](f.h.explain(err))
 	if isOfFile && fault.file.Start > f.next && fault.file.Start <= last { // the transactions before that file come first
-		states, err = f.h.fetchChanges(f.next, fault.file.Start-1, f.private)
+		read, err = f.h.fetchChanges(f.next, fault.file.Start-1, f.private)
 	}
+	// The horizon can have moved during the read, which then has left transactions out.
+	err = cmp.Or(f.h.refuseFeed(f.maps, f.next), err)
 	if err != nil {
-		return nil, nil, err
+		return changes{}, nil, err
 	}
-	m.add(f.caller, weightOf(states))
-	return states, nil, nil
+	m.add(f.caller, weightOf(read.states))
+	return read, nil, nil
 }
 
 // weightOf returns the memory of transactions whose events are sent one after the other.

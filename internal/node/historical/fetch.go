@@ -82,7 +82,7 @@ func (h *History) Read(ctx context.Context, seqnos []synod.SeqNo, maxBytes int) 
 // fetchRun reads at least one of the adjacent transactions from..to, and returns their
 // number.
 func (h *History) fetchRun(from, to synod.SeqNo, pass func(*state) error) (int, error) {
-	entries, err := h.entries(from, to)
+	entries, horizon, err := h.readable(from, to)
 	if err != nil {
 		return 0, err
 	}
@@ -96,6 +96,9 @@ func (h *History) fetchRun(from, to synod.SeqNo, pass func(*state) error) (int, 
 		return 0, err
 	}
 	for _, s := range states {
+		if s.id.SeqNo <= horizon {
+			s.maps = onlyKept(s.maps)
+		}
 		if err := pass(s.finish(h)); err != nil {
 			return 0, err
 		}

@@ -60,6 +60,9 @@ func (h *History) explain(err error) error {
 	}
 	file, isListed := h.cfg.Files.CommittedChunk(at.seqno)
 	switch {
+	case isPruned(err) && isListed: // callers deal with the entries that may be gone
+		text := fmt.Sprintf("the ledger file %s on this node lacks transaction %d, which the service has kept. %s", file, at.seqno, copyAdvice)
+		return &FileError{file: file, text: text, causes: []error{app.ErrNotYet, err}, lasts: true}
 	case errors.Is(err, ledger.ErrNotFound):
 		return h.explainGap(at.seqno, err)
 	case !isListed:

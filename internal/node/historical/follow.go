@@ -19,12 +19,14 @@ import (
 
 // Follower receives the writes of all committed transactions to one map, in order and once
 // each, from the first transaction of the service. Past writes come from the ledger, new ones
-// as they are committed. It is safe for concurrent use.
+// as they are committed. Of those up to the horizon, it receives the ones that the store still has. It is safe for concurrent use.
 type Follower struct {
 	h       *History
 	mapName string
 	apply   func(synod.TxID, kv.MapWrites)
 	unhook  func()
+	// skipsGone is set if nothing up to the horizon is needed.
+	skipsGone bool
 
 	mu     sync.Mutex
 	live   bool        // guarded by mu; gets writes from commits, not from the ledger
@@ -33,16 +35,25 @@ type Follower struct {
 	err    error       // guarded by mu; reason why it cannot continue at present
 	ended  bool        // guarded by mu
 	told   synod.SeqNo // guarded by mu; received up to here before the present scan
+	lost   error       // guarded by mu; reason why it has ended for good
 }
 
 // Follow starts a Follower of a map. apply receives the writes. It runs on the goroutine that
 // reads the ledger, and later on the one that commits.
 func (h *History) Follow(mapName string, apply func(synod.TxID, kv.MapWrites)) *Follower {
-	f := &Follower{h: h, mapName: mapName, apply: apply}
+	return h.startFollower(&Follower{h: h, mapName: mapName, apply: apply})
+}
+
+// FollowAboveHorizon is Follow for an index that nobody searches up to the horizon. It can leave out those writes.
+func (h *History) FollowAboveHorizon(mapName string, apply func(synod.TxID, kv.MapWrites)) *Follower {
+	return h.startFollower(&Follower{h: h, mapName: mapName, apply: apply, skipsGone: true})
+}
+
+func (h *History) startFollower(f *Follower) *Follower {
 	h.mu.Lock()
 	h.all = append(h.all, f)
 	h.mu.Unlock()
-	f.unhook = h.cfg.Store.Follow(mapName, f.committed)
+	f.unhook = h.cfg.Store.Follow(f.mapName, f.committed)
 	f.mu.Lock()
 	// Transactions that were ordered before the registration must come from the ledger.
 	f.passed = max(f.passed, h.cfg.Store.Tip().SeqNo)
@@ -106,7 +117,7 @@ var errGap = errors.New("this node lacks earlier ledger files: set ledger.fetch_
 func (f *Follower) UpTo() (synod.SeqNo, error) {
 	committed := f.h.cfg.Committed().SeqNo // read it first, because hooks run before a commit becomes visible
 	f.mu.Lock()
-	live, upTo, err := f.live, f.upTo, f.err
+	live, upTo, err := f.live, f.upTo, cmp.Or(f.lost, f.err)
 	f.mu.Unlock()
 	if live {
 		return committed, nil
@@ -148,9 +159,12 @@ func (f *Follower) deliver(s scanned) {
 func (f *Follower) reached(upTo synod.SeqNo, caughtUp, hidden bool, err error) bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
+	if f.ended {
+		return true
+	}
 	f.upTo, f.err = max(upTo, f.told), err
 	f.live = caughtUp && upTo >= f.passed && (!hidden || f.public())
-	return f.live || f.ended
+	return f.live
 }
 
 const (
@@ -194,16 +208,26 @@ func (h *History) catchUp(ctx context.Context, behind []*Follower) {
 	}
 	s := h.newScanner(0)
 	said := ""
+	var err error // of the last read
 	for len(behind) > 0 {
 		for h.cfg.Loading != nil && h.cfg.Loading() && ctx.Err() == nil {
 			_ = ctxtime.Sleep(ctx, scanPause)
 		}
 		hidden := h.cfg.Hidden() // read it before the committed state
-		more, err := s.advance(ctx, want, func(t scanned) {
-			for _, f := range behind {
-				f.deliver(t)
-			}
-		})
+		// A scan that has begun may go on below the horizon, for as long as the files are whole.
+		crosses := s.next <= h.horizon() && (s.next == 1 || isPruned(err))
+		more := false
+		err = nil
+		if crosses {
+			s, err = h.crossHorizon(s, behind)
+		}
+		if err == nil {
+			more, err = s.advance(ctx, want, func(t scanned) {
+				for _, f := range behind {
+					f.deliver(t)
+				}
+			})
+		}
 		if ctx.Err() != nil {
 			return
 		}

@@ -11,19 +11,22 @@ import (
 // The methods in this file implement indexing.Ledger. Their errors are those of explain.
 
 // Scan verifies at least one of the committed transactions from..to, passes on their writes to the wanted maps, and
-// returns the last one. It decrypts them only if private is true.
+// returns the last one. It decrypts them only if private is true. Up to the horizon, it has only the writes to kept maps.
 func (h *History) Scan(from, to synod.SeqNo, private bool, want func(mapName string) bool, visit func(synod.TxID, kv.MapWrites)) (synod.SeqNo, error) {
-	entries, err := h.entries(from, to)
+	r, err := h.remaining(from, to)
 	if err == nil {
-		err = h.cover(entries)
+		err = h.cover(r.entries)
 	}
 	if err != nil {
 		return 0, h.explain(err)
 	}
-	for _, e := range entries {
+	for _, e := range r.entries {
 		maps, err := h.writes(e, private, want)
 		if err != nil {
 			return 0, h.explain(h.notBelieved(e.TxID.SeqNo, err))
+		}
+		if r.isBelow {
+			maps = onlyKept(maps)
 		}
 		for _, m := range maps {
 			if len(m.Writes)+len(m.Removes) > 0 {
@@ -31,7 +34,7 @@ func (h *History) Scan(from, to synod.SeqNo, private bool, want func(mapName str
 			}
 		}
 	}
-	return entries[len(entries)-1].TxID.SeqNo, nil
+	return r.upTo, nil
 }
 
 // IndexBlock returns the block of an index that a transaction has stored in a table. check has to authenticate the block:

@@ -71,6 +71,9 @@ func (h *History) placeOf(seqno synod.SeqNo) (*nodewire.LedgerPlace, error) {
 		return nil, nil //nolint:nilnil // the beginning of the ledger has no entry
 	}
 	entries, err := h.entries(seqno, seqno)
+	if isPruned(err) && seqno <= h.horizon() {
+		return &nodewire.LedgerPlace{TxID: h.upTo(seqno), WriteSetDigest: []byte{}}, nil
+	}
 	if err != nil {
 		return nil, h.explain(err)
 	}

@@ -18,6 +18,7 @@ import (
 	"synod/internal/store/kv"
 	"synod/internal/store/ledger"
 	"synod/internal/store/secrets"
+	"synod/internal/store/snapshot"
 	"synod/internal/store/tables"
 	"synod/internal/store/tree"
 	"synod/receipt"
@@ -43,6 +44,8 @@ type Config struct {
 	Entries func(from, to synod.SeqNo, maxBytes int) ([][]byte, error)
 	// Files has the entries that are on disk. With it, a receipt reads only the bytes that it needs. It may be nil.
 	Files *ledger.Log
+	// Snapshots has the beginnings of past states. It is needed only in a service with a horizon.
+	Snapshots *snapshot.Dir
 	// SignatureAfter returns the first committed signature above seqno, or false if it has
 	// to be found in the ledger.
 	SignatureAfter func(seqno synod.SeqNo) (synod.SeqNo, bool)
@@ -105,8 +108,10 @@ type History struct {
 	feeds         feeds
 	feedMemory    *feedMemory
 	service       atomic.Pointer[serviceRow] // the last one that was decoded
-	list          atomic.Pointer[List]       // see UseList
-	skipped       atomic.Uint64              // seqno of the snapshot of the last catch-up
+	lastHorizon   atomic.Pointer[horizonRow] // the same
+	stretches     stretches
+	list          atomic.Pointer[List] // see UseList
+	skipped       atomic.Uint64        // seqno of the snapshot of the last catch-up
 
 	mu        sync.Mutex
 	requests  map[uint64]*request           // guarded by mu; by handle

@@ -46,6 +46,9 @@ func (f *feed) skip(ctx context.Context, list List, last synod.SeqNo) (to synod.
 	}
 	f.next = f.listed[0]
 	to = f.next
+	if to <= f.h.horizon() {
+		return to, true, nil // a longer read would count the entries of the whole file
+	}
 	for _, seqno := range f.listed[1:] {
 		if seqno != to+1 {
 			break

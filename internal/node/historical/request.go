@@ -65,6 +65,7 @@ func (h *History) States(handle uint64, seqnos []synod.SeqNo, expiry time.Durati
 	if err := h.check(seqnos); err != nil {
 		return nil, err
 	}
+	h.horizon() // after a move, it drops the states that an earlier request has left
 	r, err := h.request(handle, seqnos, expiry)
 	if err != nil {
 		return nil, err
@@ -177,6 +178,7 @@ func (h *History) drop(r *request) {
 
 // sweep drops expired requests.
 func (h *History) sweep() {
+	h.horizon() // it drops all after a move
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	now := h.cfg.Now()

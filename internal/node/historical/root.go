@@ -63,20 +63,13 @@ func (laterError) Unwrap() error { return app.ErrNotYet }
 func (h *History) head() (*head, error) {
 	h.roots.mu.Lock()
 	defer h.roots.mu.Unlock()
-	for {
-		tx, err := h.cfg.Store.BeginAt(h.cfg.Store.Compacted().SeqNo)
-		if errors.Is(err, kv.ErrCompacted) {
-			continue // the commit has advanced between the two calls
-		}
-		if err != nil {
-			return nil, err
-		}
-		if known := h.roots.head; known == nil || !kv.CacheKeyOf(tx).Matches(known.at) {
-			h.roots.head, err = h.readHead(tx)
-		}
-		tx.Release()
-		return h.roots.head, err
+	tx := h.beginCommitted()
+	defer tx.Release()
+	var err error
+	if known := h.roots.head; known == nil || !kv.CacheKeyOf(tx).Matches(known.at) {
+		h.roots.head, err = h.readHead(tx)
 	}
+	return h.roots.head, err
 }
 
 func (h *History) readHead(tx *kv.Tx) (*head, error) {

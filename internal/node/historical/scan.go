@@ -1,6 +1,7 @@
 package historical
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -15,7 +16,7 @@ import (
 
 // scanner reads the ledger in order, from its first entry. It has its own Merkle tree over
 // these entries. It accepts the entries before a signature when the signature matches the
-// root of this tree.
+// root of this tree. A scanner that begins later has no tree, and verifies entries as a feed does.
 type scanner struct {
 	h       *History
 	tree    *merkle.Tree
@@ -36,6 +37,11 @@ func (h *History) newScanner(after synod.SeqNo) *scanner {
 	return &scanner{h: h, tree: merkle.New(), next: 1, upTo: after, after: after}
 }
 
+// newScannerAfter returns a scanner that reads no entry up to a transaction.
+func (h *History) newScannerAfter(after synod.SeqNo) *scanner {
+	return &scanner{h: h, next: after + 1, upTo: after, after: after}
+}
+
 // advance reads a further part of the ledger, and passes on all entries that a signature
 // now covers. It returns false if there was nothing to read.
 func (s *scanner) advance(ctx context.Context, want func(mapName string) bool, pass func(scanned)) (bool, error) {
@@ -46,6 +52,9 @@ func (s *scanner) advance(ctx context.Context, want func(mapName string) bool, p
 	entries, err := s.h.entries(s.next, committed)
 	if err != nil {
 		return false, err
+	}
+	if s.tree == nil {
+		return true, cmp.Or(s.passCovered(toSignature(entries), want, pass), ctx.Err())
 	}
 	if s.whole {
 		entries = toSignature(entries)
@@ -82,6 +91,26 @@ func (s *scanner) advance(ctx context.Context, want func(mapName string) bool, p
 		}
 	}
 	return true, ctx.Err()
+}
+
+// passCovered verifies the next entries without the scanner's tree, and passes them on.
+func (s *scanner) passCovered(entries []*ledger.Entry, want func(mapName string) bool, pass func(scanned)) error {
+	err := s.h.cover(entries)
+	if err != nil {
+		return err
+	}
+	for _, e := range entries {
+		maps, err := s.h.writes(e, want(""), want)
+		if err != nil {
+			return s.h.notBelieved(e.TxID.SeqNo, err)
+		}
+		if len(maps) > 0 {
+			pass(scanned{e.TxID, maps})
+		}
+		s.upTo = e.TxID.SeqNo
+		s.next = s.upTo + 1
+	}
+	return nil
 }
 
 // toSignature removes the entries after the last signature, if there is one.

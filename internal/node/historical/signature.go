@@ -221,6 +221,10 @@ func (h *History) findSignature(from synod.SeqNo) (synod.SeqNo, error) {
 	const firstRead = 4 // entries
 	for start, last := from, h.cfg.Committed().SeqNo; from <= last; {
 		entries, err := h.entries(from, min(last, from+firstRead-1+(from-start)/2))
+		if pruned, ok := errors.AsType[*ledger.PrunedError](err); ok { // signatures are kept
+			from = max(from+1, pruned.Next)
+			continue
+		}
 		if err != nil {
 			return 0, err
 		}

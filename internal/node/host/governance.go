@@ -32,7 +32,7 @@ func (h *Host) ListGovernance() {
 				add([]byte(term))
 			}
 		},
-	}, 0)
+	}, 0, nil)
 	h.Past.UseList(func(ctx context.Context, maps []string, from, to synod.SeqNo) ([]synod.SeqNo, synod.SeqNo, error) {
 		q := indexing.Query{Range: segment.Range{From: from, To: to}, Limit: listedPage, Patience: listPatience}
 		q.OnlyRecorded = h.Past.Hidden() // the node cannot verify the other transactions yet

@@ -45,7 +45,7 @@ func startKeyFeed(past *historical.History, mapName string, keys *keyindex.Index
 // follow begins a pass.
 func (f *keyFeed) follow(after synod.SeqNo) {
 	p := &pass{after: after, refused: make(chan struct{})}
-	p.follower = f.past.Follow(f.mapName, func(id synod.TxID, w kv.MapWrites) {
+	p.follower = f.past.FollowAboveHorizon(f.mapName, func(id synod.TxID, w kv.MapWrites) {
 		switch {
 		case id.SeqNo <= after || p.first != 0:
 		case f.keys.Full():

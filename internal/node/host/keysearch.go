@@ -2,7 +2,6 @@ package host
 
 import (
 	"context"
-	"crypto/sha256"
 	"errors"
 	"fmt"
 	"slices"
@@ -52,10 +51,11 @@ func (h *Host) searchKeys(declared []app.Index) (searches []*keySearch) {
 		def.Version += fmt.Sprintf("%q %q %q\n", ix.Name, ix.Map, ix.Version)
 	}
 	def.Name = strings.Join(names, ", ")
-	shared := h.startIndex(def, h.IndexMemory)
+	horizon := func() synod.SeqNo { return h.Past.Horizon().SeqNo }
+	shared := h.startIndex(def, h.IndexMemory, horizon)
 	h.Past.NoteIndex()
 	for i := range declared {
-		searches = append(searches, &keySearch{index: shared, position: byte(i)}) //nolint:gosec // below indexesMax
+		searches = append(searches, &keySearch{index: shared, horizon: horizon, position: byte(i)}) //nolint:gosec // below indexesMax
 	}
 	return searches
 }
@@ -80,6 +80,7 @@ func (h *Host) addTerms(position byte, ix app.Index, id synod.TxID, w kv.MapWrit
 // keySearch implements app.KeySearch.
 type keySearch struct {
 	index       *indexing.Index
+	horizon     func() synod.SeqNo
 	position    byte
 	uninstalled atomic.Bool
 }
@@ -104,6 +105,7 @@ func (s *keySearch) Search(ctx context.Context, q app.KeyQuery) ([]synod.SeqNo, 
 	}
 	if q.Ready {
 		ready, _ := s.index.Ready() // the reason concerns later transactions
+		query.From = max(query.From, s.horizon()+1)
 		query.To = min(query.To, ready)
 		query.Patience = 0
 	}
@@ -119,14 +121,12 @@ func (s *keySearch) Search(ctx context.Context, q app.KeyQuery) ([]synod.SeqNo, 
 
 // Keys implements app.KeySearch. It needs memory for each key.
 func (s *keySearch) Keys(ctx context.Context) (int, error) {
-	const digestSize = 16
-	seen := map[[digestSize]byte]struct{}{}
+	seen := map[string]struct{}{}
 	prefix := string([]byte{s.position, termOfKey})
 	ready, _ := s.index.Ready() // the reason concerns later transactions
-	err := s.index.EachTerm(ctx, ready, func(term string) {
-		if strings.HasPrefix(term, prefix) {
-			digest := sha256.Sum256([]byte(term))
-			seen[[digestSize]byte(digest[:digestSize])] = struct{}{}
+	err := s.index.EachLabel(ctx, ready, func(label string) {
+		if strings.HasPrefix(label, prefix) {
+			seen[label] = struct{}{}
 		}
 	})
 	return len(seen), err

@@ -12,14 +12,16 @@ import (
 	"synod/internal/store/kv"
 )
 
-// startIndex makes an index, which follows the commits and records segments until Close. The caller holds mu.
-func (h *Host) startIndex(def indexing.Definition, memory int64) *indexing.Index {
+// startIndex makes an index, which follows the commits and records segments until Close. For horizon, see
+// indexing.Config. The caller holds mu.
+func (h *Host) startIndex(def indexing.Definition, memory int64, horizon func() synod.SeqNo) *indexing.Index {
 	ix := indexing.New(def, indexing.Config{
 		Ledger: h.Past, Store: h.Store, Committed: h.Replica.Committed, Memory: int(memory), LeafLength: h.LeafLength,
 		Logger:    cmp.Or(h.Logger, slog.New(slog.DiscardHandler)),
 		MayRecord: func() bool { return h.MayRecord != nil && h.MayRecord() && h.Replica.Role().Leading },
 		Submit:    func(tx *kv.Tx) (synod.TxID, error) { return h.Replica.Submit(apply.Prepare(tx, [32]byte{})) },
 		Await:     h.await,
+		Horizon:   horizon,
 	})
 	ctx, cancel := context.WithCancel(context.Background())
 	h.stops = append(h.stops, cancel)

@@ -8,5 +8,5 @@
 //
 // The package starts no goroutine and has no state.
 //
-// Reading order: key.go, record.go, forget.go.
+// Reading order: key.go, record.go, forget.go, erase.go.
 package idempotency

@@ -136,6 +136,10 @@ func (k *Key) Find(tx *kv.Tx) (*Record, error) {
 	}
 	k.depend(tx)
 	r, err := decode(value, written)
+	if err == nil && r.isErased() {
+		return nil, synod.Errorf(410, synod.CodeIdempotencyKeyExpired,
+			"A request with this Idempotency-Key was executed as transaction number %d, which the members have let go, with its response. This attempt was not executed.", r.SeqNo)
+	}
 	if err == nil && r.request != k.request {
 		return nil, synod.Errorf(422, synod.CodeIdempotencyKeyReused,
 			"Nothing was written: this Idempotency-Key was used with another method, path, query, body or credential. Use a new key for each request.")

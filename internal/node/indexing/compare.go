@@ -18,12 +18,12 @@ func (r *recorder) compare(ctx context.Context, d segment.Directory) (done bool)
 		return err == nil
 	}
 	w := &walk{ix: r.Index, ctx: ctx}
-	sample, _, err := w.readPiece(leaf.Range)
+	sample, _, err := w.readPiece(segment.Range{From: min(max(leaf.From, r.cfg.Horizon()+1), leaf.To), To: leaf.To})
 	if err != nil {
 		return false
 	}
 	recorded, err := leaf.Load(sample.Range)
-	if err != nil || recorded.Equal(&sample.postings) {
+	if err != nil || recorded.Equal(sample.postings.Labelled(d.Salt, sample.Range)) {
 		return err == nil
 	}
 	r.differs.Store(true)
@@ -32,12 +32,12 @@ func (r *recorder) compare(ctx context.Context, d segment.Directory) (done bool)
 	return true
 }
 
-// newestLeaf returns the newest leaf with terms, or nil.
+// newestLeaf returns the newest leaf with terms that ends above the horizon, or nil.
 func (r *recorder) newestLeaf(d segment.Directory) (*segment.Segment, error) {
 	refs := d.Refs
 	for len(refs) > 0 {
 		last := refs[len(refs)-1]
-		if !last.HasTerms() {
+		if !last.HasTerms() || last.To <= r.cfg.Horizon() {
 			refs = refs[:len(refs)-1]
 			continue
 		}

@@ -12,7 +12,7 @@
 //
 // Invariants:
 //
-//   - A search leaves nothing out. If it cannot know a part of its range, it fails.
+//   - A search leaves nothing out. If it cannot know a part of its range, it fails. Callers begin it above the horizon.
 //   - Only committed rows of the store name segments, with their digests. So the host can keep a segment from the
 //     node, but cannot change or swap one. The search then reads the transactions of that range instead.
 //   - An index has a fixed amount of memory, however much is not recorded.

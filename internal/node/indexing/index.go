@@ -61,6 +61,8 @@ type Config struct {
 	Ledger    Ledger
 	Store     *kv.Store
 	Committed func() synod.TxID
+	// Horizon returns the transaction up to which the index knows nothing. It is nil for an index of maps that are kept.
+	Horizon func() synod.SeqNo
 	// MayRecord reports whether this node is the primary of an open service.
 	MayRecord func() bool
 	// Submit orders a transaction, and Await waits for its commit.
@@ -96,6 +98,9 @@ func New(def Definition, cfg Config) *Index {
 	cfg.Memory = max(cfg.Memory, memoryMin)
 	if cfg.LeafLength == 0 {
 		cfg.LeafLength = leafLength
+	}
+	if cfg.Horizon == nil {
+		cfg.Horizon = func() synod.SeqNo { return 0 }
 	}
 	ix := &Index{
 		def: def, cfg: cfg, prefix: segment.PrefixOf(def.Version), scanning: make(chan struct{}, 1),

@@ -95,3 +95,26 @@ func (j *job) finish(ref segment.Ref, children []segment.Ref) error {
 	}
 	return j.ix.cfg.Await(j.ctx, id)
 }
+
+// dropUpTo removes the rows of the segments that end up to the horizon, and waits for the commit. Their blocks leave
+// the ledger with the other transactions. No node can use them, so those of all versions go.
+func (j *job) dropUpTo(horizon synod.SeqNo) error {
+	table := j.ix.segmentTable
+	id, err := j.submit(func(tx *kv.Tx) error {
+		tx.ForEach(table, func(key, value []byte) bool {
+			ref, err := segment.DecodeRef(value) // fails for a salt
+			if err == nil && ref.To <= horizon {
+				tx.Delete(table, key)
+			}
+			return true
+		})
+		if !tx.Written() { // an earlier primary has ordered the same
+			return errOvertaken
+		}
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+	return j.ix.cfg.Await(j.ctx, id)
+}

@@ -26,8 +26,10 @@ func (ix *Index) Ready() (synod.SeqNo, error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	d, err := ix.directory()
-	if err == nil && !r.hasFirst && committed > 0 {
-		err = ix.cfg.Ledger.Holds(1) // a node that has joined may still be fetching its files
+	horizon := ix.cfg.Horizon()
+	r.upTo = max(r.upTo, horizon)
+	if err == nil && !r.hasFirst && committed > horizon {
+		err = ix.cfg.Ledger.Holds(horizon + 1) // a node that has joined may still be fetching its files
 		r.hasFirst = err == nil
 	}
 	if err != nil {
@@ -65,7 +67,7 @@ func (ix *Index) firstLongHole(d segment.Directory, r segment.Range) (segment.Ra
 func (ix *Index) readAhead(ctx context.Context, d segment.Directory) bool {
 	r := &ix.readiness
 	r.mu.Lock()
-	rest, isWanted := segment.Range{From: r.upTo + 1, To: ix.cfg.Committed().SeqNo}, r.isWanted
+	rest, isWanted := segment.Range{From: max(r.upTo, ix.cfg.Horizon()) + 1, To: ix.cfg.Committed().SeqNo}, r.isWanted
 	r.mu.Unlock()
 	if !isWanted || !ix.recent.hasRoom() {
 		return false

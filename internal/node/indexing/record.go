@@ -58,6 +58,8 @@ func (r *recorder) step(ctx context.Context) (more bool, _ error) {
 		return false, err
 	}
 	r.noteNewest(d)
+	horizon := r.cfg.Horizon()
+	r.recent.forget(segment.Range{From: 1, To: horizon})
 	if !r.compared && time.Since(r.comparedAt) > retryEvery {
 		r.comparedAt = time.Now()
 		r.compared = r.compare(ctx, d)
@@ -67,6 +69,10 @@ func (r *recorder) step(ctx context.Context) (more bool, _ error) {
 	}
 	if !r.cfg.MayRecord() {
 		return r.readAhead(ctx, d), nil
+	}
+	if len(d.Refs) > 0 && d.Refs[0].To <= horizon {
+		err = r.newJob(ctx, d).dropUpTo(horizon)
+		return err == nil, err
 	}
 	for _, children := range mergeable(d) {
 		if time.Now().After(r.mergeAfter) && !slices.Contains(r.unmerged, children[0].From) {
@@ -101,7 +107,7 @@ func (r *recorder) nextLeaf(d segment.Directory) (segment.Range, bool) {
 	committed := r.cfg.Committed().SeqNo
 	length := r.cfg.LeafLength
 	hasGrown := r.cfg.Store.Written()-r.written >= leafBytes
-	for _, gap := range slices.Backward(d.Gaps(segment.Range{From: 1, To: committed})) {
+	for _, gap := range slices.Backward(d.Gaps(segment.Range{From: r.cfg.Horizon() + 1, To: committed})) {
 		for _, part := range slices.Backward(gap.Without(r.unreadable)) {
 			if part.To == committed && part.Len() < length && !hasGrown {
 				continue
@@ -131,6 +137,9 @@ func (r *recorder) recordLeaf(ctx context.Context, d segment.Directory, next seg
 		return nil
 	}
 	err := w.unrecorded(next)
+	if errors.Is(err, errOverrun) {
+		return true, nil
+	}
 	if err != nil && !errors.Is(err, errEnough) {
 		r.noteUnreadable(done.To+1, err)
 		return true, err

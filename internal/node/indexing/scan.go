@@ -23,6 +23,9 @@ const (
 // errImpatient is the error of a walk that has read transactions for as long as it may.
 var errImpatient = errors.New("this node is reading")
 
+// errOverrun is the error of a walk whose range is no longer above the horizon. The next one begins later.
+var errOverrun = fmt.Errorf("%w: the horizon has moved", app.ErrNotYet)
+
 // impatientError says what is left to read.
 type impatientError struct{ left segment.Range }
 
@@ -129,6 +132,9 @@ func (w *walk) readPiece(r segment.Range) (p *piece, reads int, _ error) {
 				ix.extract(id, m, &p.postings)
 			}
 		})
+		if r.From <= ix.cfg.Horizon() { // ask last, because it can move during the read
+			err = errOverrun
+		}
 		if err != nil {
 			return nil, reads, err
 		}

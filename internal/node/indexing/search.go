@@ -110,22 +110,28 @@ func (r *Result) add(found []synod.SeqNo, part segment.Range, limit int, descend
 	return err
 }
 
-// EachTerm visits the terms of all transactions up to one, and some of them several times. It reads the whole index.
-// Of a long term, only the first bytes are as they were added.
-func (ix *Index) EachTerm(ctx context.Context, upTo synod.SeqNo, visit func(term string)) error {
+// EachLabel visits a label for each term of the transactions from the horizon up to one, and some of them several times.
+// It reads the whole index. A label begins with the first segment.LabelClear bytes of its term.
+func (ix *Index) EachLabel(ctx context.Context, upTo synod.SeqNo, visit func(label string)) error {
 	w, err := ix.newWalk(ctx, false, 0)
 	if err != nil {
 		return err
 	}
-	w.visit = func(r segment.Range, part source) error {
-		all, err := part.Load(r)
+	w.visit = func(r segment.Range, part source) (err error) {
+		var all *segment.Postings
+		switch part := part.(type) {
+		case inMemory:
+			all = part.postings.Labelled(w.directory.Salt, r)
+		case *segment.Segment:
+			all, err = part.Load(r)
+		}
 		if err != nil {
 			return err
 		}
-		for term := range all.Terms() {
-			visit(term)
+		for label := range all.Terms() {
+			visit(label)
 		}
 		return nil
 	}
-	return w.run(segment.Range{From: 1, To: upTo})
+	return w.run(segment.Range{From: ix.cfg.Horizon() + 1, To: upTo})
 }

@@ -18,7 +18,6 @@ var errEnough = errors.New("enough was found")
 // source has the index of a range: a leaf, or a piece in memory.
 type source interface {
 	Find(found []synod.SeqNo, term []byte, r segment.Range) ([]synod.SeqNo, error)
-	Load(r segment.Range) (*segment.Postings, error)
 }
 
 // inMemory is a piece as a source.
@@ -26,12 +25,6 @@ type inMemory struct{ postings *segment.Postings }
 
 func (m inMemory) Find(found []synod.SeqNo, term []byte, r segment.Range) ([]synod.SeqNo, error) {
 	return m.postings.Find(found, term, r), nil
-}
-
-func (m inMemory) Load(r segment.Range) (*segment.Postings, error) {
-	all := &segment.Postings{}
-	all.AddAll(m.postings, r)
-	return all, nil
 }
 
 // nothing is the source for a range without the terms of a walk.

@@ -14,6 +14,7 @@ type GovernancePage struct {
 }
 
 // LedgerPlace names an entry. Its digest shows a reader whether the ledger is still the same, as after a restore.
+// The digest is empty if the node has dropped the entry, below the horizon.
 type LedgerPlace struct {
 	TxID           synod.TxID `json:"transaction_id"`
 	WriteSetDigest []byte     `json:"write_set_digest"`

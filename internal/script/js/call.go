@@ -56,6 +56,8 @@ type call struct {
 	cause         *Exception // of a 5xx response that the script has made itself, or nil
 	hidesMessages bool       // console must not print the messages of errors
 
+	gone *synod.Error // what getStateRange has thrown at the horizon; it is the response unless the script catches it
+
 	table  string     // that the script used last
 	permit permission // what access gives for table
 	stored []byte     // the last large value that the script has read

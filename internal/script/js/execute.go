@@ -77,6 +77,9 @@ func (s *scriptApp) runOn(c *app.Context, e *scriptEndpoint, host AppHost, past 
 	if x, ok := errors.AsType[*Exception](err); ok && run.notJSON && isOfBody(x) {
 		return synod.Errorf(400, synod.CodeInvalidInput, "The request's body is not JSON: %s.", strings.TrimPrefix(x.Reason, syntaxErrorPrefix))
 	}
+	if x, ok := errors.AsType[*Exception](err); ok && run.gone != nil && strings.Contains(x.Reason, run.gone.Message) {
+		return run.gone
+	}
 	if err != nil {
 		return s.failure(c, opts, err, run.written)
 	}

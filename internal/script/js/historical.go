@@ -138,6 +138,9 @@ func (v *vm) stateRange(c *call, handle uint64, from, to synod.SeqNo, expiry tim
 	if errors.Is(err, app.ErrNotYet) || undone(c.tx) {
 		return valNull, true
 	}
+	if wire, ok := errors.AsType[*synod.Error](err); ok && wire.Code == synod.CodeHistoryGone {
+		c.gone = wire
+	}
 	if err != nil {
 		return v.throw(internalError, "Failed to get state range: %s", err)
 	}

@@ -29,6 +29,13 @@ type unordered struct {
 	id    uint32
 }
 
+// NewForMaps returns an empty store that loads only the keys of some maps.
+func NewForMaps(names []string) *Store {
+	s := New()
+	s.only = names
+	return s
+}
+
 // Load starts to fill the store. It panics if the store was ever written to.
 func (s *Store) Load() *Loader {
 	if s.stamp != 0 {
@@ -55,6 +62,9 @@ func (l *Loader) Map(name string, version synod.SeqNo) error {
 func (l *Loader) Put(key, value []byte, version synod.SeqNo) error {
 	t := l.table
 	if l.store.forBase && isPublic(t.name) {
+		return nil
+	}
+	if l.store.only != nil && !slices.Contains(l.store.only, t.name) {
 		return nil
 	}
 	if uint64(len(key))+uint64(len(value)) > math.MaxUint32 {

@@ -60,6 +60,8 @@ type Store struct {
 
 	forBase bool   // see NewForBase
 	beside  *Store // see NewForAdvance; nil otherwise
+
+	only []string // see NewForMaps; nil otherwise
 }
 
 // A place is a state of the store: the last transaction in it, and its stamp.

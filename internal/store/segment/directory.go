@@ -14,7 +14,7 @@ type Prefix [16]byte
 
 // PrefixOf returns the prefix of a version.
 func PrefixOf(version string) Prefix {
-	digest := sha256.Sum256([]byte("segments 1\x00" + version))
+	digest := sha256.Sum256([]byte("segments 2\x00" + version))
 	return Prefix(digest[:len(Prefix{})])
 }
 

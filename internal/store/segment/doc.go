@@ -13,6 +13,7 @@
 //     So whoever has a genuine [Ref] can read only genuine results.
 //   - Blocks are ordered by a keyed fingerprint of the term. So the host learns nothing about a term from the
 //     block that a search reads.
+//   - No block has a term. A leaf has keyed digests in their place.
 //
 // The package does no I/O, and starts no goroutine. docs/reference/formats/indexes.md describes the bytes.
 //

@@ -110,10 +110,10 @@ func (m mark) fingerprint() fingerprint { return fingerprint(m >> childBits) } /
 
 func (m mark) child() int { return int(m % FanIn) } //nolint:gosec // below FanIn
 
-// Salt is the key of an index's fingerprints. It is as private as the index.
+// Salt is the key of an index's labels. It is as private as the index.
 type Salt [32]byte
 
-// hasher computes fingerprints. It belongs to one goroutine.
+// hasher computes labels. It belongs to one goroutine.
 type hasher struct {
 	mac hash.Hash
 	sum [sha256.Size]byte
@@ -121,11 +121,23 @@ type hasher struct {
 
 func newHasher(salt Salt) *hasher { return &hasher{mac: hmac.New(sha256.New, salt[:])} }
 
-func (h *hasher) of(term []byte) fingerprint {
+// label returns what a leaf has in the place of a term.
+func (h *hasher) label(term []byte) (l label) {
 	h.mac.Reset()
 	_, _ = h.mac.Write(term) // never fails
-	return fingerprint(binary.BigEndian.Uint32(h.mac.Sum(h.sum[:0])))
+	copy(l[:LabelClear], term)
+	copy(l[LabelClear:], h.mac.Sum(h.sum[:0]))
+	return l
 }
+
+// LabelClear is the number of a term's first bytes that its label shows. They say to which index it belongs.
+const LabelClear = 2
+
+// label stands for a term in a leaf. A leaf is written after its transactions, and so outlives them when the horizon
+// passes. It must not show the key of a deleted row.
+type label [16]byte
+
+func (l label) fingerprint() fingerprint { return fingerprint(binary.BigEndian.Uint32(l[LabelClear:])) }
 
 // appendField appends bytes with their length.
 func appendField(b, field []byte) []byte {
@@ -140,15 +152,16 @@ func cutField(b []byte) (field, rest []byte, ok bool) {
 	return b[n:][:size], b[n:][size:], true
 }
 
-// eachTerm visits the terms in a block of a leaf, with their encoded transactions.
-func eachTerm(block []byte, visit func(term, steps []byte)) error {
+// eachLabel visits the labels in a block of a leaf, with their encoded transactions.
+func eachLabel(block []byte, visit func(l label, steps []byte)) error {
 	for len(block) > 0 {
-		term, rest, hasTerm := cutField(block)
-		steps, rest, hasSteps := cutField(rest)
-		if !hasTerm || !hasSteps {
+		var l label
+		n := copy(l[:], block)
+		steps, rest, ok := cutField(block[n:])
+		if !ok {
 			return ErrMalformed
 		}
-		visit(term, steps)
+		visit(l, steps)
 		block = rest
 	}
 	return nil

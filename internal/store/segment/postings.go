@@ -41,7 +41,7 @@ func (r Range) Without(others []Range) (parts []Range) {
 	return parts
 }
 
-// Shorten returns the form in which an index stores a term. It replaces the end of a long term by a digest. Only
+// Shorten returns the form in which an index uses a term. It replaces the end of a long term by a digest. Only
 // such a term has termMax bytes.
 func Shorten(term []byte) []byte {
 	const kept = 8
@@ -97,6 +97,19 @@ func (p *Postings) AddAll(other *Postings, r Range) {
 			p.Add(buffer, seqno)
 		}
 	}
+}
+
+// Labelled returns the transactions in a range as a leaf has them: with labels for terms.
+func (p *Postings) Labelled(salt Salt, r Range) *Postings {
+	h := newHasher(salt)
+	labelled := &Postings{}
+	for term, l := range p.lists {
+		name := h.label([]byte(term))
+		for seqno := range seqnosIn(l.steps, 0, r) {
+			labelled.Add(name[:], seqno)
+		}
+	}
+	return labelled
 }
 
 // Find appends the transactions of a term in a range to found, in ascending order.

@@ -1,7 +1,6 @@
 package segment
 
 import (
-	"bytes"
 	"crypto/sha256"
 	"fmt"
 	"sort"
@@ -87,7 +86,7 @@ func (s *Segment) blockFor(f fingerprint) ([]byte, error) {
 func (s *Segment) MayHave(terms [][]byte) (may [FanIn]bool, _ error) {
 	h := newHasher(s.salt)
 	for _, term := range terms {
-		wanted := h.of(term)
+		wanted := h.label(term).fingerprint()
 		block, err := s.blockFor(wanted)
 		if err != nil {
 			return may, err
@@ -106,12 +105,13 @@ func (s *Segment) MayHave(terms [][]byte) (may [FanIn]bool, _ error) {
 
 // Find appends the transactions of a term in a range of a leaf to found, in ascending order.
 func (s *Segment) Find(found []synod.SeqNo, term []byte, r Range) ([]synod.SeqNo, error) {
-	block, err := s.blockFor(newHasher(s.salt).of(term))
+	wanted := newHasher(s.salt).label(term)
+	block, err := s.blockFor(wanted.fingerprint())
 	if err != nil {
 		return nil, err
 	}
-	err = eachTerm(block, func(other, steps []byte) {
-		if !bytes.Equal(other, term) {
+	err = eachLabel(block, func(other label, steps []byte) {
+		if other != wanted {
 			return
 		}
 		for seqno := range seqnosIn(steps, s.From-1, r.Within(s.Range)) {
@@ -121,7 +121,7 @@ func (s *Segment) Find(found []synod.SeqNo, term []byte, r Range) ([]synod.SeqNo
 	return found, err
 }
 
-// Load returns all that a leaf has in a range.
+// Load returns all that a leaf has in a range, with labels for terms. See [Postings.Labelled].
 func (s *Segment) Load(r Range) (*Postings, error) {
 	all := &Postings{}
 	for i := range s.blocks() {
@@ -129,9 +129,9 @@ func (s *Segment) Load(r Range) (*Postings, error) {
 		if err != nil {
 			return nil, err
 		}
-		err = eachTerm(block, func(term, steps []byte) {
+		err = eachLabel(block, func(l label, steps []byte) {
 			for seqno := range seqnosIn(steps, s.From-1, r.Within(s.Range)) {
-				all.Add(term, seqno)
+				all.Add(l[:], seqno)
 			}
 		})
 		if err != nil {

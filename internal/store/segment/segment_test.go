@@ -36,9 +36,9 @@ func TestLeafHasTheDocumentedBytes(t *testing.T) {
 	ref := testkit.Must(WriteLeaf(Salt{}, Range{101, 500}, &p, ledger.put))
 	got := []string{hex.EncodeToString(ledger[0]), hex.EncodeToString(ledger[1]), hex.EncodeToString(ref.Append(nil))}
 	want := []string{
-		"0162010301610301ab02",
-		"6303a85b0000000000000001919627a49e9fa045606d5a871030718a54bca6a25ca2e5f6395f6a235aaa1d13",
-		"000000000000006500000000000001f40000000000000000026a2f2258398b8be26149a52328d9595294db0843f2807c75ffab558e7e027c08",
+		"62006303a85bb6ce539d45aac0daf7cd010361009615a95d4a336118c435b9cd54c50301ab02",
+		"6303a85b0000000000000001703b144ac52654aa2d1fa13180cf9b11ef3effe018ab08003a018374f99ad605",
+		"000000000000006500000000000001f40000000000000000026067b574edb0e0026825c69264b41ec9649adf80cd71c9b989a87ad3e518b4a8",
 	}
 	if !slices.Equal(got, want) {
 		t.Errorf("got\n%q, want\n%q", got, want)

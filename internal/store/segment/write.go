@@ -66,19 +66,19 @@ func (w *writer) finish(ref Ref) (Ref, error) {
 // WriteLeaf writes the leaf for a range. The postings must be exactly those of that range.
 func WriteLeaf(salt Salt, r Range, postings *Postings, put Put) (Ref, error) {
 	type record struct {
-		fingerprint fingerprint
-		term        string
+		label label
+		term  string
 	}
 	h := newHasher(salt)
 	records := make([]record, 0, len(postings.lists))
 	for term := range postings.lists {
-		records = append(records, record{h.of([]byte(term)), term})
+		records = append(records, record{h.label([]byte(term)), term})
 	}
-	slices.SortFunc(records, func(a, b record) int { return cmp.Compare(a.fingerprint, b.fingerprint) })
+	slices.SortFunc(records, func(a, b record) int { return cmp.Compare(a.label.fingerprint(), b.label.fingerprint()) })
 	w := &writer{put: put}
 	var relative []byte
 	for _, one := range records {
-		err := w.begin(one.fingerprint)
+		err := w.begin(one.label.fingerprint())
 		if err != nil {
 			return Ref{}, err
 		}
@@ -87,7 +87,7 @@ func WriteLeaf(salt Salt, r Range, postings *Postings, put Put) (Ref, error) {
 		first, n := binary.Uvarint(steps)
 		relative = binary.AppendUvarint(relative[:0], first-uint64(r.From-1))
 		relative = append(relative, steps[n:]...)
-		w.block = appendField(appendField(w.block, []byte(one.term)), relative)
+		w.block = appendField(append(w.block, one.label[:]...), relative)
 	}
 	return w.finish(Ref{Range: r})
 }
@@ -101,7 +101,7 @@ func Merge(salt Salt, children []Ref, get Get, put Put) (Ref, error) {
 		if err != nil {
 			return Ref{}, err
 		}
-		cursors[i] = &cursor{segment: s, hasher: newHasher(salt)}
+		cursors[i] = &cursor{segment: s}
 		w.head = child.Append(w.head)
 	}
 	var previous mark
@@ -130,7 +130,6 @@ func Merge(salt Salt, children []Ref, get Get, put Put) (Ref, error) {
 // cursor reads the fingerprints of a segment in ascending order.
 type cursor struct {
 	segment *Segment
-	hasher  *hasher
 	rest    []fingerprint // of the present block; empty at the end of the segment
 	block   int           // the next one
 }
@@ -146,7 +145,7 @@ func (c *cursor) refill() error {
 	}
 	c.block++
 	if c.segment.Level == 0 {
-		err = eachTerm(block, func(term, _ []byte) { c.rest = append(c.rest, c.hasher.of(term)) })
+		err = eachLabel(block, func(l label, _ []byte) { c.rest = append(c.rest, l.fingerprint()) })
 	} else {
 		err = eachMark(block, func(m mark) { c.rest = append(c.rest, m.fingerprint()) })
 	}
