@@ -17,6 +17,10 @@ const (
 )
 
 func (l *ledger) listEntries(c *app.Context, in entryRange) (wire.Page, error) {
+	horizon := c.Horizon()
+	if !horizon.IsZero() { // the body has no field that could say where the list begins
+		c.SetHeader(app.HorizonHeader, horizon.String())
+	}
 	page, err := l.page(c, in)
 	if err != nil {
 		return wire.Page{Entries: []wire.Entry{}, State: wire.Loading, NextLink: linkWith(c, "api-version", in.Version)}, unlessLoading(c, err)

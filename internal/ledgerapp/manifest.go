@@ -68,8 +68,18 @@ func beginManifest(c *app.Context, in newManifest) (manifest.Manifest, error) {
 	if err == nil && in.To != "" {
 		m.End, err = committedID(c, in.To)
 	}
-	if err != nil || in.Previous == "" {
+	if err == nil {
+		err = checkKept(c, m.End.SeqNo)
+	}
+	if err != nil {
 		return m, err
+	}
+	if in.Previous == "" && q.From == 0 {
+		m.Horizon = c.Horizon().SeqNo
+		m.First = m.Horizon + 1
+	}
+	if in.Previous == "" {
+		return m, checkKept(c, m.First)
 	}
 	previous, err := manifestAt(c, in.Previous)
 	switch {
@@ -82,7 +92,8 @@ func beginManifest(c *app.Context, in newManifest) (manifest.Manifest, error) {
 	}
 	m.First = max(m.First, previous.Last.SeqNo+1)
 	m.Previous = previous.ID()
-	return m, nil
+	m.Horizon = previous.Horizon
+	return m, checkKept(c, m.First)
 }
 
 // manifestAt reads a manifest from this ledger. One that the client sent could be of another ledger, or of a
@@ -97,7 +108,7 @@ func manifestAt(c *app.Context, transaction string) (m manifest.Manifest, _ erro
 		return m, err
 	}
 	value, ok := states[0].Get(manifestMap, onlyKey)
-	if !ok {
+	if !ok || isBlank(value) {
 		return m, badQuery("Transaction %s wrote no manifest. Set previous to the transaction of the export's last manifest.", id)
 	}
 	err = json.Unmarshal(value, &m)

@@ -86,7 +86,7 @@ func parseTime(parameter, text string) (time.Time, error) {
 
 // bounds returns the first and the last transaction of the range. The last one can be pending.
 func (in selection) bounds(c *app.Context) (from, to synod.SeqNo, err error) {
-	first := synod.TxID{SeqNo: 1}
+	first := synod.TxID{SeqNo: firstKept(c)}
 	if in.From != "" { // its view does not count, so that a client can go on after a known entry
 		if first, err = parseID(in.From); err != nil {
 			return 0, 0, err
@@ -95,7 +95,11 @@ func (in selection) bounds(c *app.Context) (from, to synod.SeqNo, err error) {
 	switch {
 	case in.To != "":
 		var last synod.TxID
-		if last, err = committedID(c, in.To); err == nil && last.SeqNo < first.SeqNo {
+		last, err = committedID(c, in.To)
+		if err == nil {
+			err = checkKept(c, last.SeqNo)
+		}
+		if err == nil && last.SeqNo < first.SeqNo {
 			err = badQuery("The range ends at %s, before its start %s.", last, first)
 		}
 		to = last.SeqNo
@@ -104,9 +108,12 @@ func (in selection) bounds(c *app.Context) (from, to synod.SeqNo, err error) {
 			err = unknown(c, first)
 		}
 	case in.All:
-		to, _ = c.Tx().VersionOfPreviousWrite(recordsMap, onlyKey)
+		to = writtenAt(c.Tx(), recordsMap, onlyKey)
 	default:
-		to, _ = c.Tx().VersionOfPreviousWrite(mapsOf(c).logs, []byte(in.collection()))
+		to = writtenAt(c.Tx(), mapsOf(c).logs, []byte(in.collection()))
+	}
+	if err == nil && first.SeqNo <= to { // a reader who has all entries has lost nothing
+		err = checkKept(c, first.SeqNo)
 	}
 	return first.SeqNo, to, err
 }
@@ -138,7 +145,8 @@ func (l *ledger) splitByTimes(c *app.Context, in selection, s search) (parts []s
 	}
 	// Most ledgers have never had a reset, and then need no old file for this.
 	newestReset, _ := c.Tx().VersionOfPreviousWrite(resetMap, onlyKey)
-	resets, err := l.byMetadata.Find(c, resetKey, 1, min(s.to, newestReset), 0)
+	first := min(firstKept(c), s.from) // if the horizon has passed the start meanwhile, the search must fail
+	resets, err := l.byMetadata.Find(c, resetKey, first, min(s.to, newestReset), 0)
 	if err != nil {
 		return nil, false, err
 	}
@@ -147,7 +155,7 @@ func (l *ledger) splitByTimes(c *app.Context, in selection, s search) (parts []s
 		return nil, false, err
 	}
 	resets = append(resets, later...)
-	for i, start := range slices.Concat([]synod.SeqNo{1}, resets) {
+	for i, start := range slices.Concat([]synod.SeqNo{first}, resets) {
 		part := s
 		if i < len(resets) {
 			part.to = resets[i] - 1
@@ -165,8 +173,8 @@ func (l *ledger) splitByTimes(c *app.Context, in selection, s search) (parts []s
 	return parts, passed, nil
 }
 
-// narrowToTimes takes the entries before start, and those outside since and until, out of a search. start is 1 or a
-// reset, and no other reset follows in the search.
+// narrowToTimes takes the entries before start, and those outside since and until, out of a search. start is the first
+// transaction that is kept, or a reset, and no other reset follows in the search.
 func (l *ledger) narrowToTimes(c *app.Context, in selection, start synod.SeqNo, s *search) error {
 	since, until, err := in.times()
 	if err != nil {

@@ -109,13 +109,13 @@ func currentEntry(c *app.Context, in inCollection) (wire.Entry, error) {
 		return wire.Entry{}, noEntry(in.collection(), tx.ReadVersion())
 	}
 	e := wire.Entry{CollectionID: in.collection(), Contents: string(contents), TransactionID: tx.ReadVersion().String()}
-	seqno, _ := tx.VersionOfPreviousWrite(logs, key)
+	seqno := writtenAt(tx, logs, key)
 	view, ok := c.Node().ViewOf(seqno)
 	if !ok { // the store has a write a moment before the node reports it
 		view = tx.ReadVersion().View
 	}
 	c.SetHeader(wire.WrittenHeader, synod.TxID{View: view, SeqNo: seqno}.String())
-	if e.Contents != largeMark {
+	if e.Contents != largeMark && !isBlank(contents) {
 		return e, nil
 	}
 	r, err := readRecord(c, seqno)
@@ -167,8 +167,13 @@ func (l *ledger) recordAt(c *app.Context, collection string, id synod.TxID) (rec
 		return r, nil
 	}
 	last, err := l.index.FindLast(c, listKey(collection, ""), 1, id.SeqNo, 1)
-	if err != nil || len(last) == 0 {
-		return record{}, cmp.Or(err, noEntry(collection, id))
+	switch {
+	case err != nil:
+		return record{}, err
+	case len(last) > 0:
+		return readRecord(c, last[0])
+	case c.Tx().Has(mapsOf(c).logs, []byte(collection)): // it may have had an entry up to the horizon
+		err = checkKept(c, 1)
 	}
-	return readRecord(c, last[0])
+	return record{}, cmp.Or(err, noEntry(collection, id))
 }

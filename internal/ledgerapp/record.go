@@ -19,7 +19,7 @@ const (
 
 // contentMaps has the maps whose names depend on the type of the ledger.
 type contentMaps struct {
-	logs  string // collection → contents, as in Azure; or largeMark
+	logs  string // collection → contents, as in Azure; or largeMark, or a blank
 	large string // one key → contents
 }
 
@@ -85,7 +85,7 @@ func decodeRecord(value []byte) record {
 // recordIn returns the entry that a transaction has written, if any.
 func recordIn(s *app.State) (record, bool) {
 	value, ok := s.Get(recordsMap, onlyKey)
-	if !ok {
+	if !ok || isBlank(value) {
 		return record{}, false
 	}
 	r := decodeRecord(value)

@@ -19,6 +19,9 @@ import (
 // resetMap has one key without a value, which each reset writes.
 const resetMap = "private:synod.time_reset"
 
+// closedMap has one key, with the latest until of the closed manifests up to the horizon.
+const closedMap = "private:synod.closed_until"
+
 var resetKey = []byte("r")
 
 type newReset struct {
@@ -90,12 +93,38 @@ func closedKeysOf(w app.Write) [][]byte {
 	return periodsOf(secondsFrom(until))
 }
 
-// closedUntil returns the latest until of all closed manifests, or 0. It finds one bit after the other.
-func (l *ledger) closedUntil(c *app.Context) (until seconds, _ error) {
-	newest, _ := c.Tx().VersionOfPreviousWrite(manifestMap, onlyKey)
+// closedUntil returns the latest until of all closed manifests, or 0.
+func (l *ledger) closedUntil(c *app.Context) (seconds, error) {
+	until, err := l.searchClosed(c, writtenAt(c.Tx(), manifestMap, onlyKey))
+	return max(until, storedClosed(c)), err
+}
+
+// keepClosedUntil stores what the manifests up to a new horizon have closed, because the index will lose them.
+func (l *ledger) keepClosedUntil(c *app.Context, horizon synod.SeqNo) error {
+	var newest synod.SeqNo // a ledger without new manifests needs no search
+	c.WithoutConflicts(func() { newest = writtenAt(c.Tx(), manifestMap, onlyKey) })
+	until, err := l.searchClosed(c, min(newest, horizon))
+	if err == nil && until > storedClosed(c) {
+		c.Tx().Put(closedMap, onlyKey, until.encode())
+	}
+	return err
+}
+
+func storedClosed(c *app.Context) seconds {
+	value, ok := c.Tx().Get(closedMap, onlyKey)
+	if !ok {
+		return 0
+	}
+	return decodeSeconds(value)
+}
+
+// searchClosed returns the latest until of the closed manifests from the horizon up to a transaction, or 0. It finds one
+// bit after the other.
+func (l *ledger) searchClosed(c *app.Context, last synod.SeqNo) (until seconds, _ error) {
+	first := firstKept(c)
 	for level := byte(periodLevels); level > 0; level-- {
 		until *= 2
-		found, err := l.closed.Find(c, periodKey(level-1, until+1), 1, newest, 1)
+		found, err := l.closed.Find(c, periodKey(level-1, until+1), first, last, 1)
 		if err != nil {
 			return 0, err
 		}

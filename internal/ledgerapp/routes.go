@@ -25,10 +25,11 @@ func New() *app.App {
 	a.AnnounceExpiry(listCredentials)
 	// Ledgers keep these indexes. TestIndexesKeepTheirVersion fails if a function changes without its version.
 	l := &ledger{
-		index:      a.IndexBy("entries", recordsMap, listKeysOf).Version("1"),
-		byMetadata: a.IndexBy("metadata", metadataMap, metadataKeysOf).Version("1"),
-		closed:     a.IndexBy("manifests", manifestMap, closedKeysOf).Version("1"),
+		index:      a.IndexBy("entries", recordsMap, unlessBlank(listKeysOf)).Version("1"),
+		byMetadata: a.IndexBy("metadata", metadataMap, unlessBlank(metadataKeysOf)).Version("1"),
+		closed:     a.IndexBy("manifests", manifestMap, unlessBlank(closedKeysOf)).Version("1"),
 	}
+	a.BeforeHorizon(l.beforeHorizon)
 
 	addAppendRoutes(a)
 	route(a, "GET", "/transactions", mayRead, l.listEntries, "Lists committed entries.")

@@ -27,7 +27,8 @@ type nodeRow struct {
 
 func about(c *app.Context, _ versioned) (wire.About, error) {
 	u, err := callerOf(c)
-	return wire.About{LedgerType: typeOf(c), Collections: c.Tx().Len(mapsOf(c).logs), Caller: wire.User{UserID: u.id, AssignedRoles: u.Roles}}, err
+	caller := wire.User{UserID: u.id, AssignedRoles: u.Roles}
+	return wire.About{LedgerType: typeOf(c), Collections: c.Tx().Len(mapsOf(c).logs), Caller: caller, Horizon: c.Horizon().SeqNo}, err
 }
 
 type script struct {

@@ -49,6 +49,9 @@ func limits(v *entries.Verified) string {
 func completeness(v *entries.Verified) []string {
 	c, q := v.Complete, v.Complete.Query
 	text := []string{fmt.Sprintf("Complete up to transaction %s for %s.", c.UpTo, entries.DescribeQuery(q))}
+	if c.Horizon != 0 {
+		text = append(text, fmt.Sprintf("It lacks the entries up to sequence number %d, which the members had let go before the export.", c.Horizon))
+	}
 	switch {
 	case c.Closed:
 		text = append(text, "No later entry can match: the ledger's time has reached "+q.Until+".")

@@ -157,7 +157,8 @@ func (x *exporter) resumeLines(ctx context.Context, in io.Reader) (size int64, _
 		}
 		complete := bytes.HasSuffix(text, []byte("\n"))
 		if x.kept == 0 && (complete || wire.CheckJSON(text) == nil) {
-			if _, err := x.checkLine(ctx, text); err != nil {
+			_, err := x.checkLine(ctx, text)
+			if err != nil && (!isGone(err) || !complete) { // if the entry is gone, the last line shows whose file it is
 				return 0, err
 			}
 		}
@@ -168,7 +169,7 @@ func (x *exporter) resumeLines(ctx context.Context, in io.Reader) (size int64, _
 		if !place.follows(x.lastPlace) {
 			return 0, hint.Add(fmt.Errorf("at line %d: lines of a pack were removed, added or moved", x.kept+1), otherFile)
 		}
-		if place.Line <= 1 {
+		if place.Line <= 1 && x.isAboveHorizon(text) {
 			entries++
 		}
 		x.lastPlace = place
@@ -183,10 +184,24 @@ func (x *exporter) resumeLines(ctx context.Context, in io.Reader) (size int64, _
 	if err == nil && last != nil {
 		x.last, err = x.checkLine(ctx, last)
 	}
+	if isGone(err) {
+		return 0, hint.Add(err, goneHint)
+	}
 	if err == nil && last != nil {
 		err = x.checkCount(ctx, entries)
 	}
 	return size, err
+}
+
+const goneHint = "entries after the file's end may be gone too: keep the file, and export to a new one"
+
+// isAboveHorizon reports whether the ledger can still count the entry of a line.
+func (x *exporter) isAboveHorizon(text []byte) bool {
+	if x.about.Horizon == 0 {
+		return true
+	}
+	r, err := parseExported(text)
+	return err != nil || seqnoOf(r.TransactionID) > x.about.Horizon
 }
 
 // notContinued is the error for a line that does not begin as it should.
@@ -209,6 +224,10 @@ func hasMark(text []byte) bool {
 // checkCount notices that lines were removed from the file, or added to it.
 func (x *exporter) checkCount(ctx context.Context, entries int64) error {
 	query := x.selectionUpTo(x.last)
+	if x.about.Horizon > 0 {
+		first := max(x.about.Horizon+1, seqnoOf(query.Get("fromTransactionId")))
+		query.Set("fromTransactionId", synod.TxID{View: x.last.View, SeqNo: first}.String()) // its view does not count
+	}
 	var total int64
 	for link := path("entryCount", query); link != ""; {
 		var part manifest.Count

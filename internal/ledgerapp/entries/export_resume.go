@@ -109,6 +109,9 @@ func (x *exporter) checkPrevious(ctx context.Context) error {
 		return hint.Add(fmt.Errorf("it is an export of %s, not of %s", DescribeQuery(l.Manifest.Query), DescribeQuery(q)), sameOptions)
 	}
 	err := x.proveManifest(ctx, &l)
+	if isGone(err) {
+		return hint.Add(err, goneHint)
+	}
 	if refusal(err).Status == http.StatusNotFound || errors.As(err, new(*report.UnverifiedError)) {
 		return hint.Add(fmt.Errorf("this ledger does not have its manifest %s: the file is from another ledger, or was changed, or a recovery has lost the manifest",
 			l.TransactionID), otherFile)

@@ -76,7 +76,11 @@ func (im *importer) newest(ctx context.Context, collection string, do func([]wir
 	} else {
 		query.Set("collectionId", collection)
 	}
-	return im.Pages(ctx, query, do)
+	err := im.Pages(ctx, query, do)
+	if isGone(err) { // the horizon has passed the next page
+		return nil
+	}
+	return err
 }
 
 // eachLine passes the entries of a page to do, and in place of a pack, its lines from the last one and then the pack

@@ -86,6 +86,9 @@ func refusal(err error) *synod.Error {
 	return &synod.Error{}
 }
 
+// isGone reports whether a request has asked for what the members have let go.
+func isGone(err error) bool { return refusal(err).Code == synod.CodeHistoryGone }
+
 func path(route string, query url.Values) string {
 	query.Set("api-version", wire.APIVersion)
 	return "/app/" + route + "?" + strings.ReplaceAll(query.Encode(), "+", "%20")

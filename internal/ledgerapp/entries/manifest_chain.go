@@ -100,6 +100,8 @@ func (c *manifestChain) checkReach(l manifest.Line) error {
 		return fmt.Errorf("the manifest of transaction %s cannot continue the later one of %s", own, c.written)
 	case c.previous != nil && l.Manifest.Query != c.previous.Manifest.Query:
 		return errors.New("this manifest has another query than the one before it")
+	case c.previous != nil && l.Manifest.Horizon != c.previous.Manifest.Horizon:
+		return errors.New("this manifest has another horizon than the one before it")
 	}
 	c.written = own
 	return nil

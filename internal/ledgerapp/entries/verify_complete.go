@@ -19,6 +19,8 @@ type Completeness struct {
 	Query  manifest.Query `json:"query"`
 	UpTo   synod.TxID     `json:"upTo"`
 	Closed bool           `json:"closed"` // no later entry can match
+	// Horizon limits the claim: the members had let the entries up to here go before the export began.
+	Horizon synod.SeqNo `json:"horizon,omitempty"`
 }
 
 // DescribeQuery returns the entries that a query selects, in words. It quotes what the exporter chose, which
@@ -125,6 +127,6 @@ func (f *completeFile) end() error {
 			fmt.Errorf("the end of the export is missing: this manifest reaches %s, but the export goes on to %s", m.Last, m.End), resume)}
 	}
 	f.result.Unproven = []string{}
-	f.result.Complete = &Completeness{Query: m.Query, UpTo: m.End, Closed: m.Closed}
+	f.result.Complete = &Completeness{Query: m.Query, UpTo: m.End, Closed: m.Closed, Horizon: m.Horizon}
 	return nil
 }

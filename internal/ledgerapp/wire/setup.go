@@ -1,5 +1,7 @@
 package wire
 
+import "synod"
+
 // The types of a ledger. The files of a Public one have its entries in the clear.
 const (
 	Private = "Private"
@@ -60,4 +62,6 @@ type About struct {
 	Collections int    `json:"collections"`
 	LedgerType  string `json:"ledgerType"`
 	Caller      User   `json:"caller"`
+	// Horizon is the last transaction that the members have let go, or 0.
+	Horizon synod.SeqNo `json:"horizon,omitempty"`
 }

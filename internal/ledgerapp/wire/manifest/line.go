@@ -45,7 +45,7 @@ func ParseLine(text []byte) (l Line, _ error) {
 	err := fields{
 		"manifest": fields{
 			"query": fields{"collectionId": &q.CollectionID, "tag": &q.Tag, "writer": &q.Writer, "since": &q.Since, "until": &q.Until, "from": &q.From},
-			"first": &m.First, "last": &m.Last, "end": &m.End, "closed": &m.Closed,
+			"first": &m.First, "last": &m.Last, "end": &m.End, "closed": &m.Closed, "horizon": &m.Horizon,
 			"entries": &m.Entries, "digest": &m.Digest, "previous": &m.Previous, "salt": &m.Salt,
 		},
 		"receipt": &l.Receipt, "transactionId": &l.TransactionID,

@@ -35,6 +35,8 @@ type Manifest struct {
 	// First and Last are the range. It is empty if the query begins after Last.
 	First synod.SeqNo `json:"first"`
 	Last  synod.TxID  `json:"last"`
+	// Horizon says that the export began when the members had let the entries up to here go. It proves nothing about those.
+	Horizon synod.SeqNo `json:"horizon,omitempty"`
 	// End is where the export ends. While Last is before it, another manifest must follow.
 	End synod.TxID `json:"end"`
 	// Closed says that no entry after End can match, because the ledger's time has reached Query.Until.
@@ -56,10 +58,14 @@ type Count struct {
 // and this one of more, so neither can pass for the other.
 func (m Manifest) ClaimsDigest() [32]byte {
 	q := m.Query
-	return sha256.Sum256(wire.AppendFields(nil,
+	fields := wire.AppendFields(nil,
 		label, m.Salt, q.CollectionID, q.Tag, q.Writer, q.Since, q.Until, fmt.Sprint(uint64(q.From)),
 		fmt.Sprint(uint64(m.First)), m.Last.String(), m.End.String(), strconv.FormatBool(m.Closed),
-		strconv.Itoa(m.Entries), m.Digest, m.Previous))
+		strconv.Itoa(m.Entries), m.Digest, m.Previous)
+	if m.Horizon != 0 { // so a verifier that does not know the field cannot take the export for the whole ledger
+		fields = wire.AppendFields(fields, fmt.Sprint(uint64(m.Horizon)))
+	}
+	return sha256.Sum256(fields)
 }
 
 // ID returns the claims digest in hex.
