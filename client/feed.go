@@ -25,6 +25,8 @@ const (
 	// endsMax is how often a service may end a strict feed at one position. A new application ends it once; an
 	// event that cannot be made ends it each time.
 	endsMax = 3
+	// horizonHeader is app.HorizonHeader.
+	horizonHeader = "x-synod-horizon"
 )
 
 // Feed selects the events to follow.
@@ -42,6 +44,9 @@ type Feed struct {
 	// Strict makes Follow return an error where it would wait for a corrected application: if the response
 	// is no feed, or if the service keeps ending the feed before the same event.
 	Strict bool
+	// Gone lets Follow go on after the horizon, if the members have let the next transactions go. It is called first,
+	// and its error ends Follow. Without it, Follow returns 410 HistoryGone.
+	Gone func(horizon synod.TxID) error
 }
 
 // following is a feed through all its connections. Since is its present position.
@@ -83,6 +88,8 @@ func (c *Client) Follow(ctx context.Context, f Feed, tell func(Event) error) err
 		switch {
 		case ctx.Err() != nil:
 			return ctx.Err()
+		case errors.Is(err, errSkipped): // no pause, because the horizon moves on
+			continue
 		case errors.As(err, &told):
 			return told.err
 		case errors.As(err, &wire) && wire.Status != http.StatusServiceUnavailable:
@@ -136,7 +143,7 @@ func (c *Client) followOnce(ctx context.Context, f *following, tell func(Event) 
 		if err != nil {
 			return err
 		}
-		return errorOf(&Response{Status: resp.StatusCode, Header: resp.Header, Body: body})
+		return f.refused(&Response{Status: resp.StatusCode, Header: resp.Header, Body: body})
 	}
 	isFeed := strings.HasPrefix(resp.Header.Get("content-type"), "text/event-stream")
 	if f.Strict && !isFeed {
@@ -148,6 +155,23 @@ func (c *Client) followOnce(ctx context.Context, f *following, tell func(Event) 
 		}
 		return tell(e)
 	})
+}
+
+// errSkipped means that a feed goes on after the horizon.
+var errSkipped = errors.New("the feed has skipped to the horizon")
+
+// refused returns the error of a response, or moves the position to the horizon if the caller allows that.
+func (f *following) refused(resp *Response) error {
+	horizon, err := synod.ParseTxID(resp.Header.Get(horizonHeader))
+	if f.Gone == nil || resp.Status != http.StatusGone || err != nil || horizon.SeqNo <= f.Since.SeqNo {
+		return errorOf(resp)
+	}
+	err = f.Gone(horizon)
+	if err != nil {
+		return &tellError{err}
+	}
+	f.Since = horizon
+	return errSkipped
 }
 
 // read passes on the events of one response.

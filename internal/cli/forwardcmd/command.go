@@ -25,6 +25,7 @@ const (
 type flags struct {
 	redact.Struct
 	to, webhook, as, checkpoint, since string
+	skipGone                           bool
 }
 
 // New makes the command synod app forward.
@@ -53,6 +54,7 @@ to keep the URL out of the command line, use --webhook instead of --to.`,
 	set.StringVar(&given.as, "as", "", "follow the feed with the certificate NAME_cert.pem and NAME_privk.pem")
 	set.StringVar(&given.checkpoint, "checkpoint", "", "file that remembers the last delivery (default in synod/forward, below XDG_STATE_HOME)")
 	set.StringVar(&given.since, "since", sinceStart, "without a checkpoint, begin after this transaction: <view>.<seqno>, now or start")
+	set.BoolVar(&given.skipGone, "skip-gone", false, "go on after events that the service no longer has, because of its retention")
 	c.RunE = func(cmd *cobra.Command, a []string) error {
 		err := given.prepare(cmd, a[0], f)
 		if err != nil {
@@ -90,6 +92,9 @@ func (given *flags) prepare(cmd *cobra.Command, feed string, f *forwarder) error
 		return err
 	}
 	f.Path = feed
+	if given.skipGone {
+		f.Gone = f.warnOfGone
+	}
 	f.Checkpoint, err = openCheckpoint(f.env.State(), given.checkpoint, delivery.Route{
 		Feed: sha256hex.Sum([]byte(feed)), Caller: sha256hex.Sum(f.user.PublicKey), Receiver: sha256hex.Sum([]byte(f.Receiver.URL)),
 	})

@@ -58,6 +58,11 @@ func (f *forwarder) print(event synod.TxID, webhookID string) error {
 	return err
 }
 
+func (f *forwarder) warnOfGone(horizon synod.TxID) error {
+	command.Warn(f.env, "any events since %s and up to %s are skipped: the service no longer has them", f.Checkpoint.Position(), horizon)
+	return nil
+}
+
 // explain says what a failure means for the receiver, and how to go on.
 func (f *forwarder) explain(err error) error {
 	c := f.Checkpoint
@@ -91,6 +96,8 @@ func explainRefusal(refusal *synod.Error, position string) error {
 	switch {
 	case refusal.Status >= http.StatusInternalServerError:
 		refusal = synod.Errorf(refusal.Status, refusal.Code, "the application has failed")
+	case refusal.Code == synod.CodeHistoryGone:
+		advice = "the receiver will never get the events up to that transaction. To go on without them, pass --skip-gone"
 	case refusal.Status == http.StatusNotFound:
 		advice = "check FEED and --since. The node's ledger must have all transactions after that one"
 	}

@@ -21,6 +21,8 @@ type Forwarder struct {
 	Checkpoint *Checkpoint
 	// Delivered is called when the checkpoint has passed an event. Its error ends Run.
 	Delivered func(event synod.TxID, webhookID string) error
+	// Gone allows to skip the events that the members have let go. See client.Feed.
+	Gone func(horizon synod.TxID) error
 
 	service *client.Service
 }
@@ -31,7 +33,7 @@ type Connector = func(context.Context, ...client.Option) (*client.Service, error
 // Run delivers events until ctx ends, or until a person has to act.
 func (f *Forwarder) Run(ctx context.Context) error {
 	for {
-		feed := client.Feed{Path: f.Path, Since: f.Checkpoint.After, FromStart: true, Positions: true, Strict: true}
+		feed := client.Feed{Path: f.Path, Since: f.Checkpoint.After, FromStart: true, Positions: true, Strict: true, Gone: f.Gone}
 		err := f.service.Follow(ctx, feed, func(e client.Event) error { return f.forward(ctx, e) })
 		if !errors.Is(err, errReopen) {
 			return err
