@@ -85,6 +85,7 @@ func round(in *Input) (result *Result, need []string, err error) {
 	}
 	if c.charter != nil {
 		c.start = c.findStart()
+		c.allowShippedLedger()
 		c.allowServersEntra()
 		c.allowEarlierRelease()
 		c.allowShippedFounding()

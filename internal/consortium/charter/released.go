@@ -1,5 +1,12 @@
 package charter
 
+import (
+	"encoding/json"
+
+	"synod/internal/consortium/rules"
+	"synod/internal/store/founding"
+)
+
 // shippedFounding has the digests with which a release founds a network for one first application.
 type shippedFounding struct {
 	release, application string
@@ -82,4 +89,26 @@ func (c *check) allowShippedFounding() {
 			"To get the present ones, have the server upgraded and create the network again", f.release)
 		return
 	}
+}
+
+// allowShippedLedger is allowShippedFounding for a ledger, whose text has its first users, and so no digest that could be listed.
+// Its constitution must be the charter's, but with the files that an earlier release with charters has shipped.
+func (c *check) allowShippedLedger() {
+	isShipped := c.charter.Operator != nil && c.charter.OwnConstitution == "" && len(c.charter.LedgerSetup) > 0
+	if !c.lenient() || !isShipped || founding.ConstitutionDigest(c.state.constitution) != c.firstConstitution() {
+		return
+	}
+	// The list comes from the charter, so that the service's own is still compared.
+	list, err := json.MarshalIndent(c.charter.LedgerSetup, "", "  ")
+	if err != nil {
+		return
+	}
+	before, _, after := splitSetup(c.state.constitution)
+	expected := before + string(list) + after
+	upgrade, err := rules.UpgradeOf(expected)
+	if err != nil || upgrade.From < "0.4.0" || founding.ConstitutionDigest(upgrade.Text) != c.charter.Constitution {
+		return
+	}
+	c.charter.Constitution = founding.ConstitutionDigest(expected)
+	c.excuse("the ledger was founded with the constitution of %s, and is compared with that. To get the present one, run synod constitution upgrade", upgrade.From)
 }

@@ -1,9 +1,16 @@
 package charter
 
 import (
+	"bytes"
+	"encoding/json"
+	"os"
+	"strings"
 	"testing"
 
+	"synod/constitutions"
 	"synod/internal/base/reboot"
+	"synod/internal/consortium/genesis"
+	"synod/internal/lab/testkit"
 	"synod/internal/store/founding"
 )
 
@@ -36,6 +43,41 @@ func TestShippedFoundingIsExcusedOnlyForTheSameRequest(t *testing.T) {
 		got := [3]bool{c.excused, c.charter.Constitution == row.founded, c.charter.Application.Digest == shipped.bundle}
 		if got != [3]bool{row.excused, row.excused, row.excused} {
 			t.Errorf("%s: got %v for the warning, the constitution and the application, want %v for each", row.name, got, row.excused)
+		}
+	}
+}
+
+// actionsOf returns default/actions.js as the ledger of a release's network has it.
+func actionsOf(t *testing.T, release string) string {
+	t.Helper()
+	ledger := testkit.Must(os.ReadFile("../../../e2e/managed/testdata/release-" + release + "/data/networks/bank/nodes/1/ledger/ledger_1-8.committed"))
+	var text string
+	testkit.NoError(t, json.NewDecoder(bytes.NewReader(ledger[bytes.Index(ledger, []byte(`"// `)):])).Decode(&text))
+	actions, _, _ := strings.Cut(text, "\n// Two more actions")
+	return actions
+}
+
+func TestShippedLedgerIsExcusedOnlyForReleasedFiles(t *testing.T) {
+	present := testkit.Must(genesis.Network{Ledger: &genesis.Ledger{}}.Constitution())
+	actions, _, _ := strings.Cut(constitutions.Managed(), "\n// Two more actions")
+	old := strings.Replace(present, actions, actionsOf(t, "0.5.0"), 1)
+	for _, row := range []struct {
+		name, founded    string
+		excused, matches bool
+	}{
+		{"this release", present, false, true},
+		{"0.5.0", old, true, true},
+		{"another setup", strings.Replace(old, `"type": "Private"`, `"type": "Public"`, 1), true, false},
+		{"more code", old + "\nactions.delete('remove_member');", false, false},
+		{"a release without charters", strings.Replace(present, actions, actionsOf(t, "0.3.0"), 1), false, false},
+	} {
+		setup, _ := cutSetup(present)
+		c := &check{in: &Input{Found: true}, charter: &Charter{Constitution: founding.ConstitutionDigest(present), Operator: &Operator{}, LedgerSetup: setup}}
+		c.state = &state{constitution: row.founded}
+		c.allowShippedLedger()
+		matches := c.charter.Constitution == founding.ConstitutionDigest(row.founded)
+		if c.excused != row.excused || matches != row.matches {
+			t.Errorf("%s: got the warning: %t, and a match: %t, want %t and %t", row.name, c.excused, matches, row.excused, row.matches)
 		}
 	}
 }

@@ -15,6 +15,14 @@ type Rules struct {
 	HasSeats       bool // it has the actions of seats/seats.js
 }
 
+// RetentionAdvice says how members get set_retention, if a constitution's refusal says that it lacks this action. Otherwise it returns "".
+func RetentionAdvice(refusal string) string {
+	if !strings.Contains(refusal, "set_retention: no such action") {
+		return ""
+	}
+	return "the constitution is older than retention: members first pass the new rules, with synod constitution upgrade"
+}
+
 // Of looks for the line of each rule.
 func Of(text string) Rules {
 	return Rules{

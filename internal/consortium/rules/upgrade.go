@@ -103,6 +103,9 @@ func changesBetween(old, next Rules, from string) []string {
 	if from < "0.3.0" {
 		changes = append(changes, "Members get the actions and checks that were added since "+from+". Some of them need nodes of this release.")
 	}
+	if from <= "0.5.0" {
+		changes = append(changes, "Members get the action set_retention. Nothing is deleted unless they vote for it.")
+	}
 	return append(changes, "All other open proposals are dropped when this one is accepted.")
 }
 

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -43,6 +44,16 @@ func TestNetworksOfEachReleaseAreUpgraded(t *testing.T) {
 		_, err := UpgradeOf(u.Text)
 		if !errors.Is(err, ErrUpToDate) {
 			t.Errorf("%s, a second time: got %v", release, err)
+		}
+	}
+}
+
+func TestNetworksFromBeforeRetentionAreToldOfIt(t *testing.T) {
+	for _, release := range []string{"0.4.0", "0.5.0"} {
+		u := testkit.Must(UpgradeOf(storedBy(t, release)))
+		namesIt := func(text string) bool { return strings.Contains(text, "set_retention") }
+		if !namesIt(u.Text) || !slices.ContainsFunc(u.Changes, namesIt) {
+			t.Errorf("%s: got the changes %q, want set_retention there and in the text", release, u.Changes)
 		}
 	}
 }
