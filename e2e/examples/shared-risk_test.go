@@ -6,9 +6,12 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/http"
+	"os"
+	"path/filepath"
 	"strings"
 	"sync"
 	"testing"
+	"time"
 
 	"synod/e2e/harness"
 	"synod/internal/lab/testkit"
@@ -65,4 +68,36 @@ func TestSharedRiskBudgetHoldsInARace(t *testing.T) {
 	if paid != 2 {
 		t.Errorf("%d questions were paid from a budget for 2", paid)
 	}
+}
+
+// TestSharedRiskWithdrawnRowsGo follows "Withdraw a file" in the example's page, with a period of a second.
+func TestSharedRiskWithdrawnRowsGo(t *testing.T) {
+	const round = "/app/rounds/2027-Q1"
+	s := start(t, "shared-risk", "--users", "2")
+	samples := testkit.Repo("examples", "shared-risk", "samples")
+	s.govern(t, "proposal", "create", samples+"/first-round.json", "--vote")
+	harness.In(samples).WithEnv(s.env()).Run(t, "node", "make-banks.mjs", s.Dir)
+	leaving, staying := s.Users[0], s.Users[1]
+	submitted := s.call(t, leaving, "POST", round+"/file", testkit.Must(os.ReadFile(samples+"/spreadsheet.csv")))
+	tx := submitted.Header.Get("x-ms-ccf-transaction-id")
+	await := func(user, method, path string, status int, text string) (got reply) {
+		t.Helper()
+		testkit.Eventually(t, time.Minute, fmt.Sprintf("%d %s from %s", status, text, path), func() bool {
+			got = s.call(t, user, method, path, nil, "x-ms-ccf-transaction-id", tx)
+			return got.Status == status && strings.Contains(string(got.Body), text)
+		})
+		return got
+	}
+	saved := filepath.Join(t.TempDir(), "receipt.json")
+	testkit.NoError(t, os.WriteFile(saved, await("", "GET", "/node/receipt?transaction_id="+tx, http.StatusOK, "").Body, 0o600))
+
+	await(leaving, "POST", round+"/withdrawal", http.StatusNoContent, "")
+	await(leaving, "POST", round+"/rows", http.StatusNotFound, "")
+	await(leaving, "POST", round+"/earlier-rows", http.StatusOK, "Wohnbau")
+	await(staying, "POST", round+"/earlier-rows", http.StatusNotFound, "")
+
+	s.govern(t, "proposal", "create", "--action", "set_retention", "--arg", "period=1s", "--vote")
+	await(leaving, "POST", round+"/earlier-rows", http.StatusGone, "HistoryGone")
+	await(staying, "POST", round+"/rows", http.StatusOK, "Company")
+	s.Synod(t, "receipt", "verify", saved, "--tx", tx)
 }

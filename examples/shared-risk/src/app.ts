@@ -7,6 +7,6 @@ import css from '../web/page.css'
 export { openedRows, openRows, ownOpenings } from './openings'
 export { overview } from './overview'
 export { answer, answered, ask, preview } from './questions'
-export { ownRows, submit } from './rows'
+export { earlierRows, ownRows, submit, withdraw } from './rows'
 
 export const home = page({ html, script, css })

@@ -45,7 +45,9 @@ export const openedRows = read(call => {
   const round = roundNamed(opening.round)
   const bankKey = bankKeyIn(round, opening.bank)
   if (submissions(round).get(bankKey)?.version !== opening.version) {
-    throw conflict('The bank has replaced the file that you opened. Open the new one, and state your purpose.')
+    throw conflict(
+      'The bank has replaced the file that you opened, or withdrawn it. Open a new one, and state your purpose.',
+    )
   }
   return showRows(call, round, bankKey)
 })

@@ -23,7 +23,9 @@ test('a bank sees its own rows, with each of its keys', () => {
 })
 
 test('a user without a party can do nothing', () => {
-  const paths = ['file', 'rows', 'preview', 'questions', 'answers', 'answers/1', 'openings'].map(p => `/rounds/Q1/${p}`)
+  const paths = ['file', 'rows', 'withdrawal', 'preview', 'questions', 'answers', 'answers/1', 'openings'].map(
+    p => `/rounds/Q1/${p}`,
+  )
   for (const path of [...paths, '/overview', '/openings', '/openings/1/rows']) {
     expect(app.post(path, { body: {} }).status).toBe(401)
     for (const data of [undefined, { role: 'bank' }, { role: 'admin', name: 'X' }]) {
@@ -40,6 +42,18 @@ test('a file replaces the earlier one, unless it has a fault or the round is clo
   vote('close_round', { round: 'Q1' })
   expect(submit(alpha, 'A,Energy,España,7').status).toBe(409)
   expect(total()).toBe('3.00')
+})
+
+test('a bank withdraws its file from an open round, and no old opening shows the next one', () => {
+  const opened = `/openings/${post(watch, '/rounds/Q1/openings', opening).json().opening}/rows`
+  expect(post(beta, '/rounds/Q1/withdrawal').status).toBe(404)
+  expect(post(watch, '/rounds/Q1/withdrawal').status).toBe(403)
+  expect(post(alpha, '/rounds/Q1/withdrawal').status).toBe(204)
+  expect(['submissions', 'rows', 'totals'].map(name => ccf.kv[`${name}/Q1`].size)).toEqual([0, 0, 0])
+  expect(submit(alpha, 'A,Energy,España,1').json().version).toBe(2)
+  expect(post(watch, opened).text()).toContain('withdrawn')
+  vote('close_round', { round: 'Q1' })
+  expect(post(alpha, '/rounds/Q1/withdrawal').status).toBe(409)
 })
 
 test('a bank learns that it is above the cap', () => {

@@ -1,4 +1,5 @@
-// A bank's own rows: submit a file, and read it back.
+// A bank's own rows: submit a file, read it back, and withdraw it.
+import { ccf } from '@microsoft/ccf-app/global'
 import { badRequest, type Call, conflict, forbidden, notFound, read, write } from 'kit/app'
 import type { Round, Rows, Submitted } from './api'
 import { centsIn, totalsOf, valuesOf } from './cells'
@@ -6,7 +7,7 @@ import { decimal } from './files/amounts'
 import { rowsCsv, wantsCsv } from './files/export'
 import { readExposures } from './files/exposures'
 import { caller, roundOf } from './parties'
-import { rows, submissions, totals } from './tables'
+import { type Maps, rows, submissions, totals, withdrawn } from './tables'
 
 /** So many banks' totals can be added within the time limit of a request. */
 const banksMax = 500
@@ -28,7 +29,7 @@ export const submit = write(call => {
   if (mark !== undefined && mark !== 'point' && mark !== 'comma') throw badRequest('decimal must be point or comma.')
 
   const file = readExposures(round, call.bytes(), mark && (mark === 'point' ? '.' : ','))
-  const version = (earlier?.version ?? 0) + 1
+  const version = (earlier?.version ?? withdrawn(round).get(bank.key) ?? 0) + 1
   submissions(round).set(bank.key, { bank: bank.name, version })
   rows(round).set(bank.key, file.rows)
   totals(round).set(bank.key, totalsOf(round, file.rows).buffer as ArrayBuffer)
@@ -41,12 +42,30 @@ export const submit = write(call => {
   return { body }
 })
 
+/** The rows leave the state. The ledger has them until the members' retention deletes their transaction. */
+export const withdraw = write(call => {
+  const bank = caller(call, 'bank')
+  const round = roundOf(call)
+  if (round.state !== 'open') throw conflict(`The members have closed the round ${round.round}, so its data is frozen.`)
+  const submission = submissions(round).get(bank.key)
+  if (!submission) throw notFound(`Your bank has submitted no file in the round ${round.round}.`)
+  withdrawn(round).set(bank.key, submission.version)
+  submissions(round).delete(bank.key)
+  rows(round).delete(bank.key)
+  totals(round).delete(bank.key)
+  return { statusCode: 204 }
+})
+
+export const earlierRows = read(call =>
+  showRows(call, roundOf(call), caller(call, 'bank').key, ccf.historicalState?.kv),
+)
+
 export const ownRows = read(call => showRows(call, roundOf(call), caller(call, 'bank').key))
 
 /** Answers with a bank's rows. The caller has checked that the user may see them. */
-export function showRows(call: Call, round: Round, bankKey: string) {
-  const submission = submissions(round).get(bankKey)
-  const stored = rows(round).get(bankKey)
+export function showRows(call: Call, round: Round, bankKey: string, past?: Maps) {
+  const submission = submissions(round, past).get(bankKey)
+  const stored = rows(round, past).get(bankKey)
   if (!submission || !stored) throw notFound(`Your bank has submitted no file in the round ${round.round}.`)
   const cells: Record<string, string>[] = []
   const body: Rows = {

@@ -7,7 +7,10 @@ import type { Opening, Question, Round } from './api'
 import type { Exposure } from './cells'
 import { listed } from './names'
 
-const table = <T>(name: string) => ccfapp.typedKv(name, ccfapp.string, ccfapp.json<T>())
+/** The writes of a past transaction. Without them, a table has the present state. */
+export type Maps = typeof ccf.kv
+
+const table = <T>(name: string, kv?: Maps) => ccfapp.typedKv(kv?.[name] ?? name, ccfapp.string, ccfapp.json<T>())
 const bytes = (name: string) => ccfapp.typedKv(name, ccfapp.string, ccfapp.arrayBuffer)
 
 export const rounds = table<Round>('public:ccf.gov.shared_risk.rounds')
@@ -15,9 +18,12 @@ export const budget = table<number>('public:ccf.gov.shared_risk.budget')
 export const users = table<{ user_data?: Record<string, unknown> }>('public:ccf.gov.users.info')
 
 /** By bank. The version counts the bank's files in this round. */
-export const submissions = (round: Round) => table<{ bank: string; version: number }>(`submissions/${round.round}`)
+export const submissions = (round: Round, kv?: Maps) =>
+  table<{ bank: string; version: number }>(`submissions/${round.round}`, kv)
+/** By bank: the version that it has last withdrawn. If a later file got it again, an old opening would show that file. */
+export const withdrawn = (round: Round) => table<number>(`withdrawn/${round.round}`)
 /** By bank. */
-export const rows = (round: Round) => table<Exposure[]>(`rows/${round.round}`)
+export const rows = (round: Round, kv?: Maps) => table<Exposure[]>(`rows/${round.round}`, kv)
 /** By bank: its cents in each cell, as a Float64Array. Questions read these, not the rows. */
 export const totals = (round: Round) => bytes(`totals/${round.round}`)
 
