@@ -29,10 +29,12 @@ const weights = [
   'remove_member',
   'remove_js_app',
   'set_js_app',
+  'set_retention',
   'set_constitution',
 ]
 
-function weight({ name }: Action, described?: Descriptions): number {
+function weight({ name, args }: Action, described?: Descriptions): number {
+  if (name === 'set_retention' && !deletedBy(args)) return -1
   if (isKnown(name)) return weights.includes(name) ? weights.indexOf(name) + 1 : -1
   return described?.has(name) ? 0 : weights.length // a friendly title must not hide one of those
 }
@@ -52,6 +54,10 @@ export function sentenceOf(a: Action, names: Record<string, string> = {}, descri
       const known = nameOf(own(a.args, 'member_data') ?? own(a.args, 'user_data'), String(value))
       return known ? shown(known, {}) : 'without a name'
     }
+    if (name === 'retention') {
+      const deleted = deletedBy(a.args)
+      return deleted ? `delete for good the transactions ${deleted}` : 'delete no more transactions'
+    }
     if (name === 'bundle') {
       const methods = Object.values(fields(own(own(value, 'metadata'), 'endpoints')))
       const n = methods.reduce<number>((sum, m) => sum + Object.keys(fields(m)).length, 0)
@@ -60,6 +66,25 @@ export function sentenceOf(a: Action, names: Record<string, string> = {}, descri
     // The names are the server's word: for other values, it could make 1 read as 3.
     return shown(value, name === 'member_id' || name === 'user_id' ? names : {})
   })
+}
+
+// deletedBy says which transactions the arguments of set_retention delete. It is empty if they delete none.
+function deletedBy(args: unknown): string {
+  const number = (name: string) => {
+    const value = own(args, name)
+    return typeof value === 'number' && value >= 1 && value <= Number.MAX_SAFE_INTEGER ? Math.floor(value) : 0
+  }
+  const upTo = number('up_to')
+  const seconds = number('period_seconds')
+  return [upTo && `up to ${upTo}`, seconds && `older than ${periodOf(seconds)}`].filter(Boolean).join(', and those ')
+}
+
+// periodOf uses the largest unit that is exact.
+function periodOf(seconds: number): string {
+  const counted = (n: number, unit: string) => `${n} ${unit}${n === 1 ? '' : 's'}`
+  if (seconds % 86400 === 0) return counted(seconds / 86400, 'day')
+  if (seconds % 3600 === 0) return counted(seconds / 3600, 'hour')
+  return counted(seconds, 'second')
 }
 
 // ownSentence is for an action that is not built in: its title, its first required argument, and its real name.

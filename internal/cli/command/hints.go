@@ -1,6 +1,7 @@
 package command
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
@@ -12,6 +13,7 @@ import (
 	"synod"
 	"synod/client"
 	"synod/internal/base/hint"
+	"synod/internal/consortium/rules"
 	"synod/internal/managed/api"
 	"synod/internal/managed/armclient"
 )
@@ -95,7 +97,7 @@ func refusedHint(e *synod.Error) string {
 	case synod.CodeTransactionPendingOrUnknown:
 		return "wait until the transaction is committed, or ask another node"
 	case synod.CodeProposalFailedToValidate:
-		return "the constitution rejected the proposal's actions or arguments"
+		return cmp.Or(rules.RetentionAdvice(e.Message), "the constitution rejected the proposal's actions or arguments")
 	case synod.CodeStoreFull:
 		return "nothing was written. Delete data, or have the operator move the service to nodes with more memory: see docs/operate/capacity.md"
 	case synod.CodeRequestBodyTooLarge:

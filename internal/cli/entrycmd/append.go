@@ -21,7 +21,7 @@ func newAppend(env *command.Env) *cobra.Command {
 		Short: "Append an entry, and verify its receipt",
 		Long: `The contents are TEXT, the text of --file, or standard input. The entry is written
 once, also if the request must be repeated. The command waits for the commit.
-Nobody can change or delete an entry.`,
+Nobody can change or delete a single entry.`,
 		Example: `  synod entry append "hello"
   synod entry append --file report.json --collection reports --tag q4 --receipt receipt.json`,
 		Args: command.Args(cobra.MaximumNArgs(1)),

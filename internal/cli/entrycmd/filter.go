@@ -72,12 +72,8 @@ func parseTransaction(text string) (string, error) {
 }
 
 func parseTime(text string) (string, error) {
-	for _, layout := range []string{time.DateOnly, time.RFC3339} {
-		if t, err := time.Parse(layout, text); err == nil {
-			return t.UTC().Format(time.RFC3339Nano), nil
-		}
-	}
-	return "", fmt.Errorf("%.60q is not a time: use a day in UTC such as 2026-05-01, or a time with its zone such as 2026-05-01T12:00:00Z", text)
+	t, err := command.ParseTime(text)
+	return t.Format(time.RFC3339Nano), err
 }
 
 // partOfID matches the start of an ID, as the table of a list shows it, or as other commands print it on a terminal.

@@ -41,6 +41,10 @@ actions: "reason":{"title":…,"description":…,"links":[…]}.
 Without --yes, it refuses a constitution that would accept no further proposal.
 On a terminal, it also asks before the last node with a part of the ledger leaves.
 
+For set_retention, --arg period=30d (or 7y) stands for period_seconds, and --arg
+before=2026-05-01 for up_to with the last transaction before that day, in UTC.
+It says what nodes would delete, and on a terminal it asks.
+
 If the key is kept elsewhere, --cert and --digest-out write a request to be
 signed; see synod proposal submit.`,
 		Example: `  synod proposal create open.json --as keys/member0 --vote

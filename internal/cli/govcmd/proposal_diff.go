@@ -97,7 +97,7 @@ func warnOfLasting(env *command.Env, preview *propdiff.Preview) {
 }
 
 func previewOnService(ctx context.Context, cl *client.Client, body []byte) (*propdiff.Preview, error) {
-	state, err := propdiff.FromService(ctx, cl.Governance)
+	state, err := propdiff.FromNode(ctx, cl)
 	if err != nil {
 		return nil, err
 	}
@@ -149,7 +149,7 @@ func proposalAndState(env *command.Env, n *command.Conn, cmd *cobra.Command, arg
 	}
 	propose.ShowMargins(ctx, env.Stderr, cl.Governance, body)
 	propose.WarnOfHistory(ctx, env, cl, body)
-	state, err := propdiff.FromService(ctx, cl.Governance)
+	state, err := propdiff.FromNode(ctx, cl)
 	if err != nil {
 		return nil, nil, err
 	}

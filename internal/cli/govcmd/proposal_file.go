@@ -21,6 +21,7 @@ import (
 	"synod/internal/crypto/identity"
 	"synod/internal/crypto/leak"
 	"synod/internal/member/pemfile"
+	"synod/internal/member/propdiff"
 	"synod/internal/store/tables"
 )
 
@@ -36,7 +37,7 @@ func proposalFrom(env *command.Env, cmd *cobra.Command, a []string, action strin
 	case action == "" || len(a) > 0:
 		return nil, command.Usagef(cmd, "pass either a file or --action")
 	}
-	if len(given) == 0 {
+	if len(given) == 0 && action != propdiff.RetentionAction {
 		return client.ProposalBody(client.Action{Name: action}) // {} is an argument to some
 	}
 	values := map[string]any{}
@@ -48,10 +49,14 @@ func proposalFrom(env *command.Env, cmd *cobra.Command, a []string, action strin
 		if !ok || name == "" {
 			return nil, command.Usagef(cmd, "--arg %q: want NAME=VALUE", command.Beginning(pair))
 		}
+		name, value, err := retentionArgument(cmd, action, name, value)
+		if err != nil {
+			return nil, err
+		}
 		if _, twice := values[name]; twice {
 			return nil, command.Usagef(cmd, "--arg %s appears twice: remove one", name)
 		}
-		value, err := resolveArgument(cmd, action, name, value)
+		value, err = resolveArgument(cmd, action, name, value)
 		if err != nil {
 			return nil, err
 		}

@@ -65,7 +65,7 @@ type review struct {
 	Elsewhere    notecmd.Elsewhere         `json:"otherProposals,omitzero"`
 	// Upgrade is set if the proposal is exactly that of synod constitution upgrade.
 	Upgrade *tally.Upgrade `json:"upgrade,omitempty"`
-	// Warnings say which hosts of seats could read all data, and which history would leave with a node.
+	// Warnings say which hosts of seats could read all data, which history would leave with a node, and which would be deleted.
 	Warnings []string `json:"warnings,omitempty"`
 	// Removed says that only the service's history has the proposal. Its notes are not read then.
 	Removed bool `json:"removed,omitempty"`
@@ -75,7 +75,8 @@ type review struct {
 	body  []byte
 	names map[string]string
 
-	historyWarning string // also among the Warnings
+	historyWarning string   // also among the Warnings
+	retention      []string // the same
 }
 
 func readReview(ctx context.Context, env *command.Env, cl *client.Client, id string) (*review, error) {
@@ -97,7 +98,9 @@ func readReview(ctx context.Context, env *command.Env, cl *client.Client, id str
 	r.Warnings = propdiff.HostWarningsAt(ctx, read, body)
 	if r.State == client.ProposalOpen {
 		r.historyWarning = history.RemovalWarning(ctx, cl, body)
+		r.retention = propdiff.RetentionWarnings(ctx, cl, body)
 	}
+	r.Warnings = append(r.Warnings, r.retention...)
 	if r.historyWarning != "" {
 		r.Warnings = append(r.Warnings, r.historyWarning)
 	}

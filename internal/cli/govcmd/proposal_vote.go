@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"net/http"
 	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -157,6 +158,7 @@ func previewVote(ctx context.Context, env *command.Env, cl *client.Client, id st
 		command.Warn(env, "the changes cannot be calculated here, so the actions are shown in full: %v", err)
 		return r, r.print(ctx, env.Stderr, true)
 	}
+	r.Warnings = slices.DeleteFunc(r.Warnings, func(w string) bool { return slices.Contains(r.retention, w) }) // they follow the changes
 	err = r.print(ctx, env.Stderr, false)
 	printField(env.Stderr, "changes", "in the tables that the service's API shows; synod proposal diff has all details\n"+
 		previewText(forVoters(preview), false, "source, as the proposer states it"))

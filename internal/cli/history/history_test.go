@@ -17,7 +17,7 @@ import (
 // having returns trusted nodes whose ledgers begin at these entries, named as in "old0".
 func having(name string, firsts ...synod.SeqNo) (all nodes) {
 	for i, first := range firsts {
-		all = append(all, node{nodewire.NodeInfo{NodeID: fmt.Sprint(name, i), Status: tables.NodeTrusted}, first})
+		all = append(all, node{NodeInfo: nodewire.NodeInfo{NodeID: fmt.Sprint(name, i), Status: tables.NodeTrusted}, first: first})
 	}
 	return all
 }

@@ -22,6 +22,15 @@ const askTimeout = 4 * time.Second
 type node struct {
 	nodewire.NodeInfo
 	first synod.SeqNo // 0 if the node has not said it
+
+	responded bool
+	retention *nodewire.Retention
+}
+
+func (n *node) note(state nodewire.NodeState) {
+	n.first = state.LedgerFirstSeqno
+	n.responded = true
+	n.retention = state.Retention
 }
 
 type nodes []node
@@ -38,7 +47,7 @@ func list(ctx context.Context, cl *client.Client) (nodes, error) {
 	for i, info := range listed.Nodes {
 		all[i].NodeInfo = info
 		if info.NodeID == own.NodeID {
-			all[i].first = own.LedgerFirstSeqno
+			all[i].note(own)
 		}
 	}
 	return all, nil
@@ -71,7 +80,7 @@ func (all nodes) ask(ctx context.Context, cl *client.Client) {
 				return state.NodeID
 			})
 			if found {
-				all[i].first = state.LedgerFirstSeqno
+				all[i].note(state)
 			}
 		})
 	}

@@ -21,8 +21,12 @@ func WarnOfHistory(ctx context.Context, env *command.Env, cl *client.Client, bod
 }
 
 // ConfirmHistory is WarnOfHistory for a command that asks no other question. A script only gets the warning,
-// because it may keep an archive.
+// because it may keep an archive. It also asks before a retention.
 func ConfirmHistory(ctx context.Context, cmd *cobra.Command, cl *client.Client, body []byte) error {
+	err := confirmRetention(ctx, cmd, cl, body)
+	if err != nil {
+		return err
+	}
 	env := command.ConnOf(cmd).Env()
 	warned := WarnOfHistory(ctx, env, cl, body)
 	if !warned {

@@ -53,8 +53,9 @@ type report struct {
 	Waiting  []task              `json:"waiting"`
 	Unknown  []gap               `json:"unknown"`
 
-	UpgradeSteps   []upgrades.Step `json:"upgrade_steps"`
-	MissingHistory *history.Gap    `json:"missing_history,omitempty"`
+	UpgradeSteps   []upgrades.Step  `json:"upgrade_steps"`
+	MissingHistory *history.Gap     `json:"missing_history,omitempty"`
+	Retention      *history.Erasure `json:"retention,omitempty"`
 
 	ending []string // the reasons of the warnings about credentials
 }
@@ -128,6 +129,9 @@ func (r *report) facts() (lines []string) {
 	}
 	if r.MissingHistory != nil {
 		add("history", r.MissingHistory.String())
+	}
+	if r.Retention != nil {
+		add("retention", r.Retention.String())
 	}
 	if r.Expiry != nil {
 		add("expiry", r.Expiry.String())

@@ -27,7 +27,8 @@ reboots. Then it lists what a majority has passed since your last call, what
 waits for you, each with its command, and what it could not find out.
 
 After an upgrade, and before it, it names the required steps that it can see.
-It also says if no node has the ledger's earlier entries.
+It also says if no node has the ledger's earlier entries. After a vote for
+retention, it says before which date deleted rows are on no node.
 
 For a service with seats, it also shows these, whether one party alone can stop
 the service, and whether the hosts can read its data.
@@ -169,6 +170,7 @@ func (s *survey) askService(parent context.Context) error {
 		s.report.Readers = ask.QuickWith(ctx, cl).Summary()
 	}
 	s.note("history", s.readHistory(ctx))
+	s.note("retention", s.readRetention(ctx))
 	s.note("upgrade steps", s.readUpgradeSteps(ctx))
 	s.note("changes", s.readNews(ctx)) // late, because after months the node has much ledger to read
 	// The news may have used up the time.

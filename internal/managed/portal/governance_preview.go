@@ -85,7 +85,7 @@ func (p *Portal) preview(r *http.Request, n model.Network, proposal func(context
 	body, err := proposal(ctx, c)
 	var state *propdiff.State
 	if err == nil {
-		state, err = propdiff.FromService(ctx, c.Governance)
+		state, err = propdiff.FromNode(ctx, c)
 	}
 	if err != nil {
 		return nil, &problem{http.StatusBadGateway, "NodeUnreachable", "Cannot read the proposal and the tables from a node: " + err.Error() + "."}

@@ -7,5 +7,5 @@
 //
 // Title and Facts say in words what a proposal does and what it changes.
 //
-// Reading order: state.go (the copy), preview.go, undo.go, title.go, facts.go.
+// Reading order: state.go (the copy), preview.go, undo.go, retention.go, title.go, facts.go.
 package propdiff

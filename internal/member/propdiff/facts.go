@@ -250,7 +250,7 @@ func leaves(table string, value []byte) map[string]string {
 						out["description"] = fmt.Sprintf("SHA-256 %.8x…", sha256.Sum256(text))
 					}
 				default:
-					walk(strings.TrimPrefix(name+", "+words(key), ", "), field)
+					walk(strings.TrimPrefix(name+", "+wordsFor(key), ", "), field)
 				}
 			}
 		case []any:
@@ -338,7 +338,8 @@ var fieldNames = map[string]string{
 	"authn_policies": "who may call", "js_module": "file", "js_function": "function",
 	"forwarding_required": "forwarding", "max_heap_bytes": "memory limit in bytes", "max_stack_bytes": "stack limit in bytes", "max_execution_time_ms": "time limit in ms",
 	"log_exception_details": "exceptions in the log", "return_exception_details": "exceptions in responses",
-	"cose_only":                              "COSE only (a smaller ledger that does not show which node signed; nodes and tools of earlier releases cannot read it)",
+	"cose_only":      "COSE only (a smaller ledger that does not show which node signed; nodes and tools of earlier releases cannot read it)",
+	"period_seconds": "period in seconds", "up_to": "last transaction to delete",
 	"maximum_node_certificate_validity_days": "longest validity of node certificates in days", "maximum_service_certificate_validity_days": "longest validity of the service certificate in days",
 }
 
@@ -348,8 +349,8 @@ var capital = regexp.MustCompile(`([a-z0-9])([A-Z])`)
 
 var snake = regexp.MustCompile(`^[a-z0-9_]+$`)
 
-// words returns the name of a field in words. A field that is added to a row must not get the name of another.
-func words(name string) string {
+// wordsFor returns the name of a field in words. A field that is added to a row must not get the name of another.
+func wordsFor(name string) string {
 	if text, ok := fieldNames[name]; ok {
 		return text
 	}

@@ -2,6 +2,7 @@ package propdiff
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -11,6 +12,7 @@ import (
 	"strings"
 
 	"synod"
+	"synod/internal/consortium/rules"
 	"synod/internal/script/js"
 	"synod/internal/store/kv"
 	"synod/internal/store/tables"
@@ -76,7 +78,7 @@ func (s *State) Preview(ctx context.Context, body []byte) (*Preview, error) {
 		Description string `json:"description"`
 	}
 	if err := json.Unmarshal(verdict, &valid); err != nil || !valid.Valid {
-		return nil, fmt.Errorf("%w: %s", ErrRefused, valid.Description)
+		return nil, fmt.Errorf("%w: %s", ErrRefused, cmp.Or(rules.RetentionAdvice(valid.Description), valid.Description))
 	}
 	p := &Preview{}
 	if _, err := run("apply", js.GovReadWrite, p.effects(), string(body), proposalID); err != nil {
@@ -88,6 +90,7 @@ func (s *State) Preview(ctx context.Context, body []byte) (*Preview, error) {
 	p.noteApplications(before, tx)
 	p.lasting(ctx, engine, before, tx) // first: replaceable changes tx
 	p.Lasting = append(p.Lasting, HostWarnings(body, hasRows(before, tables.Seats))...)
+	p.Lasting = append(p.Lasting, retentionWarnings(ctx, s.node, writtenRetention(tx))...)
 	if !replaceable(ctx, engine, tx) {
 		if p.Freezes = replaceable(ctx, engine, before); p.Freezes {
 			p.Lasting = append([]string{frozen}, p.Lasting...)

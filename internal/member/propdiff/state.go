@@ -10,6 +10,7 @@ import (
 
 	"synod"
 	"synod/app"
+	"synod/client"
 	"synod/internal/govwire"
 	"synod/internal/govwire/displayname"
 	"synod/internal/store/kv"
@@ -21,6 +22,7 @@ import (
 // State is a copy of a service's governance tables.
 type State struct {
 	store *kv.Store
+	node  *client.Client // nil unless the copy is from FromNode
 	// Partial reports that the copy comes from the responses of a running service. Then
 	// tables that /gov does not show are empty, and rows of nodes lack some fields.
 	Partial bool

@@ -83,7 +83,7 @@ func (d Described) Title(body []byte, names map[string]string) string {
 	}
 	first := 0
 	for i, a := range actions {
-		if d.weight(a.Name) > d.weight(actions[first].Name) {
+		if d.weight(a) > d.weight(actions[first]) {
 			first = i
 		}
 	}
@@ -100,9 +100,13 @@ func (d Described) Title(body []byte, names map[string]string) string {
 
 // weights are the actions that a title names first, the weightiest last. Otherwise a harmless action
 // could hide them.
-var weights = []string{"set_recovery_threshold", "set_member", "remove_member", "remove_js_app", "set_js_app", "set_constitution"}
+var weights = []string{"set_recovery_threshold", "set_member", "remove_member", "remove_js_app", "set_js_app", RetentionAction, "set_constitution"}
 
-func (d Described) weight(action string) int {
+func (d Described) weight(a tables.ProposedAction) int {
+	action := a.Name
+	if action == RetentionAction && policyIn(a) == (tables.RetentionPolicy{}) {
+		return -1 // it deletes nothing
+	}
 	if i := slices.Index(weights, action); i >= 0 {
 		return i + 1
 	}
@@ -148,6 +152,8 @@ func (d Described) sentence(a tables.ProposedAction, names map[string]string) st
 			return "without a name"
 		case "bundle":
 			return endpointCount(args[name])
+		case "retention":
+			return retentionTitle(policyIn(a))
 		default:
 			return shown(args[name], names)
 		}

@@ -150,3 +150,10 @@ test('code is a digest of the right length', () => {
   const grace = { tcb_date: '2025-05-14', until: '2027-01-31' }
   expect(fill('set_tdx_grace_period', grace).actions[0]?.args).toEqual(grace)
 })
+
+test('a retention has only the argument that was chosen', () => {
+  const args = (rule: string) => fill('set_retention', { rule, days: '30', up_to: '41' }).actions[0]?.args
+  expect(['period', 'cut', 'stop'].map(args)).toEqual([{ period_seconds: 2592000 }, { up_to: 41 }, {}])
+  expect(fill('set_retention', { rule: 'cut', up_to: '2.41' }).actions).toEqual([])
+  expect(fill('set_retention', { rule: 'period' }).actions).toEqual([])
+})

@@ -407,6 +407,44 @@ export const forms = {
     fields: [{ kind: 'check', name: 'bound', label: 'Recovery shares are bound' }],
     args: r => ({ bound: r.checked('bound') }),
   },
+  set_retention: {
+    group: 'Service',
+    title: 'Delete old transactions',
+    about:
+      'Nodes delete old transactions of applications for good. The present state and all votes stay. This replaces the retention in force.',
+    fields: [
+      {
+        kind: 'choice',
+        name: 'rule',
+        label: 'What to delete',
+        options: [
+          { value: 'period', name: 'After a period', text: 'Each transaction, once it is that old' },
+          { value: 'cut', name: 'Up to a transaction', text: 'Once. The preview shows its date' },
+          { value: 'stop', name: 'Nothing more', text: 'What is deleted does not come back' },
+        ],
+      },
+      {
+        kind: 'text',
+        name: 'days',
+        label: 'Period in days',
+        hint: '2557 for seven years',
+        when: v => v.rule === 'period',
+      },
+      {
+        kind: 'text',
+        name: 'up_to',
+        label: 'Sequence number',
+        hint: '41 for the transaction 2.41',
+        when: v => v.rule === 'cut',
+      },
+    ],
+    start: () => ({ rule: 'period' }),
+    args(r) {
+      const rule = r.text('rule')
+      if (rule === 'period') return { period_seconds: (r.whole('days', 1, 36600) ?? 0) * 86400 }
+      return rule === 'cut' ? { up_to: r.whole('up_to', 1, Number.MAX_SAFE_INTEGER) } : {}
+    },
+  },
   set_constitution: {
     group: 'Service',
     title: 'Replace the constitution',

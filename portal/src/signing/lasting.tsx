@@ -5,8 +5,9 @@ import { draftQuery, Lasting } from '../changes/changes'
 import type { Action } from '../intents'
 import { Notice, plain } from '../ui/ui'
 
-// The built-in actions that change the constitution, or who can recover. A preview is too slow for every dialog.
-const weighty = ['set_constitution', 'set_member', 'remove_member', 'set_recovery_threshold']
+// The built-in actions that change the constitution or who can recover, or that delete history.
+// A preview is too slow for every dialog.
+const weighty = ['set_constitution', 'set_member', 'remove_member', 'set_recovery_threshold', 'set_retention']
 
 // useLasting asks what members could not undo after a proposal.
 export function useLasting(network: string, proposal?: string) {

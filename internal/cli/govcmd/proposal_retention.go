@@ -1,0 +1,86 @@
+package govcmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strconv"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"synod/client"
+	"synod/internal/base/hint"
+	"synod/internal/base/words"
+	"synod/internal/cli/command"
+	"synod/internal/member/propdiff"
+	"synod/internal/member/signedtime"
+)
+
+// retentionArgument turns period=30d and before=DATE into the numbers that set_retention takes. It leaves all others as they are.
+func retentionArgument(c *cobra.Command, action, name, value string) (string, string, error) {
+	if action != propdiff.RetentionAction {
+		return name, value, nil
+	}
+	switch name {
+	case "period":
+		seconds, err := parsePeriod(value)
+		if err != nil {
+			return "", "", command.Usagef(c, "--arg period: %w", err)
+		}
+		return "period_seconds", strconv.FormatInt(seconds, 10), nil
+	case "before":
+		seqno, err := transactionBefore(c, value)
+		return "up_to", seqno, err
+	}
+	return name, value, nil
+}
+
+// parsePeriod returns seconds. It has no unit m, with which somebody who means months would keep only minutes.
+func parsePeriod(text string) (int64, error) {
+	const hour, day = 60 * 60, 24 * 60 * 60
+	end := max(len(text)-1, 0)
+	count, err := strconv.ParseInt(text[:end], 10, 32)
+	if err == nil && count > 0 {
+		switch text[end:] {
+		case "s":
+			return count, nil
+		case "h":
+			return count * hour, nil
+		case "d":
+			return count * day, nil
+		case "y": // with as many leap days as these years can have, because a period is often a legal minimum
+			return (count*365 + (count+3)/4) * day, nil
+		}
+	}
+	return 0, fmt.Errorf("%.40q is not a period: use a whole number of years, days, hours or seconds, such as 7y, 30d, 12h or 90s", text)
+}
+
+// transactionBefore returns the seqno of the last signature before a date.
+func transactionBefore(c *cobra.Command, date string) (string, error) {
+	limit, err := command.ParseTime(date)
+	switch {
+	case err != nil:
+		return "", command.Usagef(c, "--arg before: %w", err)
+	case limit.After(time.Now()):
+		return "", command.Usagef(c, "--arg before: %s is in the future: use an earlier time, or a period", words.Instant(limit))
+	case !command.ConnOf(c).Given():
+		return "", command.Usagef(c, "--arg before: only the service knows the transaction of a date: name the service, or pass --arg up_to=SEQNO")
+	}
+	find := func(ctx context.Context, _ *cobra.Command, cl *client.Client, _ string) (string, error) {
+		ledger, err := signedtime.Open(ctx, cl)
+		if err != nil {
+			return "", err
+		}
+		signed, err := ledger.LastBefore(ctx, limit)
+		if err != nil {
+			return "", hint.Add(fmt.Errorf("find the last transaction before %s: %w", words.Instant(limit), err),
+				"ask a node that has the whole ledger, or pass --arg up_to=SEQNO")
+		}
+		if signed.SeqNo == 0 {
+			return "", errors.New("nothing was proposed, because the service has no transaction that was signed before " + words.Instant(limit))
+		}
+		return strconv.FormatUint(uint64(signed.SeqNo), 10), nil
+	}
+	return command.Lookup(c, find, date)
+}
