@@ -21,6 +21,7 @@ import (
 	"synod/internal/node/core"
 	"synod/internal/node/join"
 	"synod/internal/store/check"
+	"synod/internal/store/kv"
 	"synod/internal/store/ledger"
 )
 
@@ -32,6 +33,9 @@ import (
 // The newest missing file comes first. The snapshot proves the Merkle root over all entries up to
 // it, and each verified file proves the root before it. So each file is read once, without keys
 // and signatures, and the ledger directory never has a gap.
+//
+// A pruned file must also agree with the horizon and the counts in this node's state. If its sender is ahead of this
+// node, a later attempt succeeds.
 type Backfill struct {
 	BackfillDeps
 	nodes func() []peerAddress // where to ask, in this order
@@ -54,6 +58,7 @@ type BackfillDeps struct {
 	Pauses  *shortage.Pauses
 	Self    synod.NodeID
 	State   *core.State
+	Store   *kv.Store
 	Ledger  *ledger.Log
 	Roster  *core.Roster
 	Locator *core.Locator
@@ -253,12 +258,32 @@ func (b *Backfill) step(ctx context.Context, at provenRoot, from, to synod.SeqNo
 }
 
 func (b *Backfill) verifyOwn(ctx context.Context, name ledger.Name, at provenRoot) (provenRoot, error) {
+	kept, err := keptIn(b.Store, name)
+	if err != nil {
+		return at, err
+	}
 	f, size, err := b.Ledger.OpenCommitted(name)
 	if err != nil {
 		return at, err
 	}
 	defer f.Close()
-	return proven(name, at)(check.Before(slowReader{f, func(n int) error { return b.pace(ctx, int64(n)) }}, size, name, at.root))
+	return proven(name, at)(check.Before(slowReader{f, func(n int) error { return b.pace(ctx, int64(n)) }}, size, name, at.root, kept))
+}
+
+// keptIn is check.KeptIn for the committed state.
+func keptIn(store *kv.Store, name ledger.Name) (check.Kept, error) {
+	for {
+		tx, err := store.BeginAt(store.Compacted().SeqNo)
+		if errors.Is(err, kv.ErrCompacted) {
+			continue // more was committed between the two calls
+		}
+		if err != nil {
+			return check.Kept{}, err
+		}
+		kept, err := check.KeptIn(tx, name)
+		tx.Release()
+		return kept, err
+	}
 }
 
 // proven turns the result of check.Before into the root before a file.
@@ -362,6 +387,10 @@ func (b *Backfill) fetchFrom(ctx context.Context, o chunkOffer, at provenRoot, f
 // receive fetches what this node does not have yet of a file. resumed reports that an earlier
 // attempt had fetched a part of it.
 func (b *Backfill) receive(ctx context.Context, p peerAddress, name ledger.Name, at provenRoot) (before provenRoot, resumed bool, err error) {
+	kept, err := keptIn(b.Store, name)
+	if err != nil {
+		return at, false, err
+	}
 	in, err := b.Ledger.Receive(name)
 	if err != nil {
 		return at, false, err
@@ -385,7 +414,7 @@ func (b *Backfill) receive(ctx context.Context, p peerAddress, name ledger.Name,
 		return b.pace(ctx, got)
 	})
 	if err == nil {
-		before, err = proven(name, at)(check.Before(in, size, name, at.root))
+		before, err = proven(name, at)(check.Before(in, size, name, at.root, kept))
 		if err != nil {
 			err = fmt.Errorf("%w: %w", errWrongChunk, err)
 		}

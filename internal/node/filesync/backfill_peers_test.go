@@ -26,6 +26,7 @@ import (
 	"synod/internal/lab/testkit/tier"
 	"synod/internal/node/config"
 	"synod/internal/node/core"
+	"synod/internal/store/kv"
 	"synod/internal/store/ledger"
 	"synod/internal/verify/ledgercheck"
 )
@@ -138,7 +139,7 @@ func newcomer(t *testing.T, said io.Writer, missing []ledger.Chunk, peers ...*ho
 	cfg.Ledger.Directory = dir
 	life := core.NewLifeCycle(core.LifeCycleDeps{ID: &core.Identity{}})
 	life.TakeRole()
-	deps := BackfillDeps{Config: cfg, Log: core.Logger{Logger: log}, Pauses: shortage.NewPauses(log), State: life.State, Ledger: chunks, Roster: core.NewRoster()}
+	deps := BackfillDeps{Config: cfg, Log: core.Logger{Logger: log}, Pauses: shortage.NewPauses(log), State: life.State, Store: kv.New(), Ledger: chunks, Roster: core.NewRoster()}
 	b := &Backfill{BackfillDeps: deps, begun: make(chan provenRoot, 1), space: ledger.Space}
 	b.web = b.open(&tls.Config{InsecureSkipVerify: true, VerifyConnection: func(tls.ConnectionState) error { return nil }}) //nolint:gosec // a test's own servers
 	b.nodes = func() (list []peerAddress) {

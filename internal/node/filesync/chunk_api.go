@@ -97,6 +97,14 @@ func (s *FileServer) ListChunks(c *app.Context) (*nodewire.LedgerChunks, error) 
 func (s *FileServer) appendChunks(list []nodewire.LedgerChunk, names []ledger.Name) ([]nodewire.LedgerChunk, error) {
 	for _, name := range names {
 		f, err := s.openChunk(name.String())
+		for errors.Is(err, ledger.ErrNotFound) { // without the file that has replaced it, the list would have a gap
+			now, _ := s.Ledger.CommittedChunk(name.Start)
+			if now.Pruned <= name.Pruned {
+				break
+			}
+			name = now
+			f, err = s.openChunk(name.String())
+		}
 		if errors.Is(err, ledger.ErrNotFound) {
 			continue // an operator has moved it away
 		}
@@ -210,13 +218,13 @@ func (s *FileServer) ServeChunk(c *app.Context) error {
 		return err
 	}
 	f, err := s.openChunk(c.Path("chunk_name"))
+	if err == nil {
+		err = sendChunk(c, f) // it opens the file again, which may be pruned by then
+	}
 	if errors.Is(err, ledger.ErrNotFound) {
 		return synod.Errorf(404, synod.CodeResourceNotFound, "This node does not have a ledger chunk named %s", c.Path("chunk_name"))
 	}
-	if err != nil {
-		return err
-	}
-	return sendChunk(c, f)
+	return err
 }
 
 // sendChunk responds with a chunk or a range of it, by the rules of HTTP (RFC 9110 §8.8, §13, §14).

@@ -17,6 +17,8 @@ import (
 	"synod/internal/node/config"
 	"synod/internal/node/core"
 	"synod/internal/node/historical"
+	"synod/internal/store/check"
+	"synod/internal/store/kv"
 	"synod/internal/store/ledger"
 )
 
@@ -67,6 +69,7 @@ type ScrubberDeps struct {
 	Log     core.Logger
 	Pauses  *shortage.Pauses
 	State   *core.State
+	Store   *kv.Store
 	Ledger  *ledger.Log
 	Replica *consensus.Replica
 	History *historical.History
@@ -174,13 +177,17 @@ func (s *Scrubber) continuePass(ctx context.Context) {
 func (s *Scrubber) verify(ctx context.Context, seqno synod.SeqNo, needed bool) (file ledger.Inspected, ok bool) {
 	// A file can have 128 MiB. Read at once, it would take a core from the first requests after a start.
 	unpaced := 0
-	file, err := s.History.VerifyFile(ctx, seqno, func(bytes int) {
+	pace := func(bytes int) {
 		unpaced += bytes
 		if unpaced >= scrubStep {
 			_ = ctxtime.Sleep(ctx, readTime(unpaced))
 			unpaced = 0
 		}
-	})
+	}
+	file, err := s.History.VerifyFile(ctx, seqno, pace)
+	if err == nil {
+		err = s.verifyKept(ctx, seqno, pace)
+	}
 	s.Pauses.Record(ctx, "scrubbing", err)
 	switch {
 	case ctx.Err() != nil:
@@ -199,6 +206,34 @@ func (s *Scrubber) verify(ctx context.Context, seqno synod.SeqNo, needed bool) (
 	}
 	_ = ctxtime.Sleep(ctx, readTime(max(unpaced, scrubFileMin)))
 	return file, true
+}
+
+// verifyKept checks that a pruned file lacks only what the service has let go. The signatures cannot show that.
+func (s *Scrubber) verifyKept(ctx context.Context, seqno synod.SeqNo, pace func(bytes int)) error {
+	name, _ := s.Ledger.CommittedChunk(seqno)
+	if name.Pruned == 0 {
+		return nil
+	}
+	kept, err := keptIn(s.Store, name)
+	if errors.Is(err, check.ErrNoCount) {
+		return nil // a verifier of the whole ledger can still count
+	}
+	if err != nil {
+		return err
+	}
+	f, size, err := s.Ledger.OpenCommitted(name)
+	if errors.Is(err, ledger.ErrNotFound) {
+		return ledger.ErrInterrupted // it was just read, so it is being pruned further
+	}
+	if err != nil {
+		return err
+	}
+	defer f.Close()
+	paced := slowReader{f, func(bytes int) error {
+		pace(bytes)
+		return ctx.Err()
+	}}
+	return kept.Verify(paced, size, name)
 }
 
 // isTemporary reports whether an error says nothing about the file. Clients can use up the descriptors.

@@ -7,9 +7,7 @@ import (
 
 	"synod"
 	"synod/internal/crypto/merkle"
-	"synod/internal/store/kv"
 	"synod/internal/store/ledger"
-	"synod/internal/store/tables"
 )
 
 // Before verifies a committed chunk with a trusted root: that of the tree over all entries up to
@@ -19,7 +17,10 @@ import (
 // tree continues.
 //
 // Every byte of the file is verified. The memory does not depend on the size of the file.
-func Before(r io.ReaderAt, size int64, name ledger.Name, root merkle.Hash) (merkle.Hash, error) {
+//
+// A pruned file also needs kept, from KeptIn. Its table is in memory, and the view in its header is verified only if
+// its first entry remains.
+func Before(r io.ReaderAt, size int64, name ledger.Name, root merkle.Hash, kept Kept) (merkle.Hash, error) {
 	tree, err := treeBefore(r, size, name)
 	if err != nil {
 		return merkle.Hash{}, err
@@ -38,6 +39,11 @@ func Before(r io.ReaderAt, size int64, name ledger.Name, root merkle.Hash) (merk
 	}
 	if tree.Root() != root {
 		return merkle.Hash{}, fmt.Errorf("%s does not match the signed tree: its entries are not those of the service", name)
+	}
+	if name.Pruned != 0 { // only now, because this reads whole entries into memory
+		if err := kept.Verify(r, size, name); err != nil {
+			return merkle.Hash{}, err
+		}
 	}
 	return before, nil
 }
@@ -58,7 +64,7 @@ func treeBefore(r io.ReaderAt, size int64, name ledger.Name) (*merkle.Tree, erro
 
 // treeUpTo returns the tree in a signature transaction, as it was after an earlier entry.
 func treeUpTo(last synod.SeqNo, e *ledger.Entry) (*merkle.Tree, error) {
-	tree, err := treeIn(e)
+	tree, err := e.Tree()
 	if err != nil {
 		return nil, err
 	}
@@ -70,23 +76,4 @@ func treeUpTo(last synod.SeqNo, e *ledger.Entry) (*merkle.Tree, error) {
 		return nil, fmt.Errorf("serialised tree in %s: %w", e.TxID, err)
 	}
 	return tree, nil
-}
-
-// treeIn returns the tree in a signature transaction, unverified.
-func treeIn(e *ledger.Entry) (*merkle.Tree, error) {
-	maps, err := kv.DecodeDomain(e.PublicMaps, true)
-	if err != nil {
-		return nil, fmt.Errorf("public domain: %w", err)
-	}
-	for _, m := range maps {
-		if m.Name != tables.Tree || len(m.Writes) != 1 {
-			continue
-		}
-		tree, err := merkle.Deserialise(m.Writes[0].Value)
-		if err != nil {
-			return nil, fmt.Errorf("serialised tree in %s: %w", e.TxID, err)
-		}
-		return tree, nil
-	}
-	return nil, fmt.Errorf("signature %s has no serialised tree", e.TxID)
 }

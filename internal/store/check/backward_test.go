@@ -51,7 +51,7 @@ func TestBeforeVerifiesChunksNewestFirst(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		before, err := Before(bytes.NewReader(file), int64(len(file)), name, root)
+		before, err := Before(bytes.NewReader(file), int64(len(file)), name, root, Kept{})
 		if err != nil {
 			t.Fatalf("%s: %v", name, err)
 		}
@@ -74,7 +74,7 @@ func TestBeforeRefusesAnyChangedChunk(t *testing.T) {
 		}
 		refuses := func(what string, name ledger.Name, b []byte) {
 			t.Helper()
-			if _, err := Before(bytes.NewReader(b), int64(len(b)), name, roots[name.End]); err == nil {
+			if _, err := Before(bytes.NewReader(b), int64(len(b)), name, roots[name.End], Kept{}); err == nil {
 				t.Errorf("%s: %s passes", name, what)
 			}
 		}
@@ -93,7 +93,7 @@ func TestBeforeRefusesAnyChangedChunk(t *testing.T) {
 		longer.End++
 		refuses("a name with fewer entries", shorter, file)
 		refuses("a name with more entries", longer, file)
-		if _, err := Before(bytes.NewReader(file), int64(len(file)), name, roots[name.End-1]); err == nil || !strings.Contains(err.Error(), "signed tree") {
+		if _, err := Before(bytes.NewReader(file), int64(len(file)), name, roots[name.End-1], Kept{}); err == nil || !strings.Contains(err.Error(), "signed tree") {
 			t.Errorf("%s: the root of another entry: %v", name, err)
 		}
 	}
@@ -104,7 +104,7 @@ func BenchmarkBefore(b *testing.B) {
 	file, name, root := smallEntries(20000)
 	b.SetBytes(int64(len(file)))
 	for b.Loop() {
-		if _, err := Before(bytes.NewReader(file), int64(len(file)), name, root); err != nil {
+		if _, err := Before(bytes.NewReader(file), int64(len(file)), name, root, Kept{}); err != nil {
 			b.Fatal(err)
 		}
 	}

@@ -34,7 +34,7 @@ func (l *Leaves) Add(e *ledger.Entry) error {
 }
 
 func (l *Leaves) compareWith(signature *ledger.Entry) error {
-	tree, err := treeIn(signature)
+	tree, err := signature.Tree()
 	if err != nil {
 		return nil //nolint:nilerr // if this signature was changed, the next one shows it
 	}

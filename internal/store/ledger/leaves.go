@@ -5,6 +5,7 @@ import (
 	"crypto/sha256"
 	"encoding/binary"
 	"fmt"
+	"hash"
 	"io"
 
 	"synod"
@@ -23,57 +24,113 @@ const (
 // not depend on the sizes of the file and its entries. Leaves also checks that the whole file is
 // in the format and has the entries of its name. So if the leaves are genuine, each byte of the
 // file is. The error is a *CorruptError, a read error, or that of fn.
+//
+// For a dropped entry of a pruned file, fn gets the leaf in the next signature. Leaves does not check which entries
+// are dropped.
 func Leaves(r io.ReaderAt, size int64, name Name, fn func(leaf [32]byte) error) error {
+	if name.Pruned != 0 {
+		return prunedLeaves(r, size, name, fn)
+	}
 	end, err := chunkEnd(r, size, name)
 	if err != nil {
 		return err
 	}
-	entries := bufio.NewReaderSize(io.NewSectionReader(r, chunkHeader, end-chunkHeader), scanBuffer)
+	entries := newLeafReader(r, chunkHeader, end)
 	positions := bufio.NewReader(io.NewSectionReader(r, end, size-end))
-	at, view := int64(chunkHeader), synod.View(0)
-	digest := sha256.New()
 	for seqno := name.Start; seqno <= name.End; seqno++ {
 		var position [positionSize]byte
 		if _, err := io.ReadFull(positions, position[:]); err != nil {
 			return err
 		}
-		if int64(binary.LittleEndian.Uint32(position[:])) != at {
-			return corrupt(at, seqno, "entry is not where the positions table says")
-		}
-		b, err := entries.Peek(int(min(startSize, end-at)))
+		leaf, err := entries.next(seqno, binary.LittleEndian.Uint32(position[:]))
 		if err != nil {
 			return err
 		}
-		h, err := headAt(b, at, end, seqno)
-		if err != nil {
+		if err := fn(leaf); err != nil {
 			return err
 		}
-		if h.id.View < view {
-			return corrupt(at, seqno, "view goes back from %d to %d", view, h.id.View)
-		}
-		e := &Entry{}
-		if err := e.parseStart(h, b[:min(uint64(len(b)), h.size)]); err != nil {
-			return err
-		}
-		digest.Reset()
-		for left := int64(h.size); left > 0; {
-			part, err := entries.Peek(int(min(left, scanBuffer)))
-			if err != nil {
-				return err
-			}
-			digest.Write(part)
-			if _, err := entries.Discard(len(part)); err != nil {
-				return err
-			}
-			left -= int64(len(part))
-		}
-		if err := fn(e.leaf([32]byte(digest.Sum(nil)))); err != nil {
-			return err
-		}
-		at, view = at+int64(h.size), h.id.View
 	}
-	if at != end {
-		return corrupt(at, name.End, "%d bytes follow the last entry", end-at)
+	return entries.finish(name.End)
+}
+
+func prunedLeaves(r io.ReaderAt, size int64, name Name, fn func(leaf [32]byte) error) error {
+	t, err := readPrunedTable(r, size, name)
+	if err != nil {
+		return err
+	}
+	entries := newLeafReader(r, prunedHeader, t.end)
+	entries.view = t.view
+	dropped := stubs{prunedTable: t, file: r}
+	for seqno, row := name.Start, 0; row < len(t.numbers); seqno++ {
+		var leaf [32]byte
+		if seqno < t.seqno(row) {
+			leaf, err = dropped.leaf(seqno, row)
+		} else {
+			leaf, err = entries.next(seqno, t.positions[row])
+			row++
+		}
+		if err != nil {
+			return err
+		}
+		if err := fn(leaf); err != nil {
+			return err
+		}
+	}
+	return entries.finish(name.End)
+}
+
+// leafReader hashes the entries of a file in order, and holds none of them.
+type leafReader struct {
+	entries *bufio.Reader
+	at, end int64
+	view    synod.View // of the previous entry
+	digest  hash.Hash
+}
+
+func newLeafReader(r io.ReaderAt, at, end int64) *leafReader {
+	return &leafReader{entries: bufio.NewReaderSize(io.NewSectionReader(r, at, end-at), scanBuffer), at: at, end: end, digest: sha256.New()}
+}
+
+// next returns the leaf of the next entry, which must have this seqno and position.
+func (l *leafReader) next(seqno synod.SeqNo, position uint32) (leaf [32]byte, err error) {
+	if int64(position) != l.at {
+		return leaf, corrupt(l.at, seqno, "entry is not where the positions table says")
+	}
+	b, err := l.entries.Peek(int(min(startSize, l.end-l.at)))
+	if err != nil {
+		return leaf, err
+	}
+	h, err := headAt(b, l.at, l.end, seqno)
+	if err != nil {
+		return leaf, err
+	}
+	if h.id.View < l.view {
+		return leaf, corrupt(l.at, seqno, "view goes back from %d to %d", l.view, h.id.View)
+	}
+	e := &Entry{}
+	if err := e.parseStart(h, b[:min(uint64(len(b)), h.size)]); err != nil {
+		return leaf, err
+	}
+	l.digest.Reset()
+	for left := int64(h.size); left > 0; {
+		part, err := l.entries.Peek(int(min(left, scanBuffer)))
+		if err != nil {
+			return leaf, err
+		}
+		l.digest.Write(part)
+		if _, err := l.entries.Discard(len(part)); err != nil {
+			return leaf, err
+		}
+		left -= int64(len(part))
+	}
+	l.at, l.view = l.at+int64(h.size), h.id.View
+	return e.leaf([32]byte(l.digest.Sum(nil))), nil
+}
+
+// finish checks that nothing follows the last entry.
+func (l *leafReader) finish(last synod.SeqNo) error {
+	if l.at != l.end {
+		return corrupt(l.at, last, "%d bytes follow the last entry", l.end-l.at)
 	}
 	return nil
 }

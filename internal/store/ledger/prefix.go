@@ -45,8 +45,8 @@ func (l *Log) PrefixFrom(start, committed synod.SeqNo) (PrefixName, error) {
 // It is safe for concurrent use.
 type Prefix struct {
 	log           *Log
-	start         synod.SeqNo
-	from, size    int64 // position and size of the entries in their chunk, in bytes
+	name          PrefixName
+	size          int64 // of the entries, in bytes
 	header, table []byte
 }
 
@@ -60,16 +60,27 @@ func (l *Log) OpenPrefix(name PrefixName, committed synod.SeqNo) (*Prefix, error
 	if name.End > longest.End {
 		return nil, fmt.Errorf("%s: %w", name, ErrNotFound)
 	}
-	p := &Prefix{log: l, start: name.Start}
+	p := &Prefix{log: l, name: name}
 	return p, l.at(name.Start, name.End, func(s span) error {
-		p.from = s.offset(name.Start)
-		p.size = s.offset(name.End+1) - p.from
+		if err := p.isIn(s); err != nil {
+			return err
+		}
+		from := s.offset(name.Start)
+		p.size = s.offset(name.End+1) - from
 		p.header, p.table = binary.LittleEndian.AppendUint64(nil, uint64(chunkHeader+p.size)), nil
 		for seqno := name.Start; seqno <= name.End; seqno++ {
-			p.table = binary.LittleEndian.AppendUint32(p.table, uint32(chunkHeader+s.offset(seqno)-p.from))
+			p.table = binary.LittleEndian.AppendUint32(p.table, uint32(chunkHeader+s.offset(seqno)-from))
 		}
 		return nil
 	})
+}
+
+// isIn returns ErrNotFound if a Prune has dropped some of the entries. It can also have moved them within the file.
+func (p *Prefix) isIn(s span) error {
+	if s.last < p.name.End {
+		return fmt.Errorf("%s: %w", p.name, ErrNotFound)
+	}
+	return nil
 }
 
 // Size returns the size in bytes.
@@ -77,11 +88,14 @@ func (p *Prefix) Size() int64 { return chunkHeader + p.size + int64(len(p.table)
 
 // ReadAt implements io.ReaderAt.
 func (p *Prefix) ReadAt(b []byte, off int64) (n int, err error) {
-	err = p.log.at(p.start, p.start, func(s span) error {
+	err = p.log.at(p.name.Start, p.name.Start, func(s span) error {
+		if err := p.isIn(s); err != nil {
+			return err
+		}
 		skipped := min(max(off-chunkHeader, 0), p.size)
 		n, err = io.ReadFull(io.MultiReader(
 			bytes.NewReader(p.header[min(off, chunkHeader):]),
-			io.NewSectionReader(s.h.file, p.from+skipped, p.size-skipped),
+			io.NewSectionReader(s.h.file, s.offset(p.name.Start)+skipped, p.size-skipped),
 			io.NewSectionReader(bytes.NewReader(p.table), max(off-chunkHeader-p.size, 0), int64(len(p.table))),
 		), b[:max(min(int64(len(b)), p.Size()-off), 0)])
 		return ioError("read", s.path, err)

@@ -29,7 +29,7 @@ const (
 )
 
 // Kept reports whether the entry stays in a pruned file, because it writes to a map for which tables.IsKept is true.
-// An entry whose public domain cannot be decoded stays too.
+// An entry whose public domain cannot be decoded stays too. A stub is not kept.
 func (e *Entry) Kept() bool {
 	maps, err := kv.DecodeDomain(e.PublicMaps, true)
 	if err != nil {
@@ -160,12 +160,32 @@ func (t *prunedTable) signatureFrom(r io.ReaderAt, i int) (*Entry, error) {
 	return nil, corrupt(t.end, t.name.End, "no signature follows the dropped entries")
 }
 
-// stubs has what a Scanner needs for the dropped entries of a pruned file.
+// stubs finds the leaves of a pruned file's dropped entries.
 type stubs struct {
 	*prunedTable
 	file   io.ReaderAt
 	tree   *merkle.Tree // in the signature signed
 	signed synod.SeqNo
+}
+
+// leaf returns the leaf of a dropped entry. row is that of the next entry in the file. Seqnos must ascend from call to call.
+func (p *stubs) leaf(seqno synod.SeqNo, row int) (merkle.Hash, error) {
+	if p.signed < seqno {
+		signature, err := p.signatureFrom(p.file, row)
+		if err != nil {
+			return merkle.Hash{}, err
+		}
+		p.tree, err = signature.Tree()
+		if err != nil {
+			return merkle.Hash{}, corrupt(p.offset(row), seqno, "%s", err)
+		}
+		p.signed = signature.TxID.SeqNo
+	}
+	leaf, err := p.tree.Leaf(uint64(seqno))
+	if err != nil {
+		return leaf, corrupt(p.offset(row), seqno, "the entry is dropped, but the signature at %d does not have its leaf", p.signed)
+	}
+	return leaf, nil
 }
 
 // NewScannerByName is NewScanner for a reader that only verifies, and so can read pruned files too. For each dropped
@@ -208,21 +228,9 @@ func (s *Scanner) nextPruned(e *Entry) (*Entry, error) {
 }
 
 func (s *Scanner) nextStub(e *Entry) (*Entry, error) {
-	p := s.pruned
-	if p.signed < s.next {
-		signature, err := p.signatureFrom(p.file, s.read)
-		if err != nil {
-			return nil, err
-		}
-		p.tree, err = signature.Tree()
-		if err != nil {
-			return nil, s.fault("%s", err)
-		}
-		p.signed = signature.TxID.SeqNo
-	}
-	leaf, err := p.tree.Leaf(uint64(s.next))
+	leaf, err := s.pruned.leaf(s.next, s.read)
 	if err != nil {
-		return nil, s.fault("the entry is dropped, but the signature at %d does not have its leaf", p.signed)
+		return nil, err
 	}
 	*e = Entry{TxID: synod.TxID{View: s.view, SeqNo: s.next}, Pruned: true, stubLeaf: leaf, Raw: e.Raw[:0]}
 	s.next++

@@ -159,16 +159,22 @@ func (l *Log) eachEntry(n Name, fn func(*Entry) error) error {
 	if err != nil {
 		return ioError("stat", path, err)
 	}
-	for s := newScanner(f, size, n.Start); ; {
-		entry, err := s.Next()
-		if bad := (*CorruptError)(nil); errors.Is(err, io.EOF) || errors.As(err, &bad) {
-			return nil
-		}
+	s := newScanner(f, size, n.Start)
+	if n.Pruned != 0 {
+		s, err = NewScannerByName(f, size, n)
+	}
+	for err == nil {
+		var entry *Entry
+		entry, err = s.Next()
 		if err != nil {
-			return ioError("read", path, err)
+			break
 		}
 		if err := fn(entry); err != nil {
 			return err
 		}
 	}
+	if errors.Is(err, io.EOF) || errors.Is(err, ErrMalformed) {
+		return nil
+	}
+	return ioError("read", path, err)
 }

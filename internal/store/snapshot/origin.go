@@ -24,7 +24,8 @@ type Origin struct {
 	// that are not verified yet, and Evidence is the entry that records the snapshot. The
 	// snapshot is trusted when a signature of the trusted identity covers this entry.
 	Evidence *ledger.Entry
-	// WholeLedger is set with Evidence if there are ledger files for all entries before the snapshot.
+	// WholeLedger is set with Evidence if there are ledger files for all entries before the snapshot, and none
+	// is pruned.
 	WholeLedger bool
 }
 
@@ -76,6 +77,10 @@ func (s *search) run(dirs []string) error {
 		_, err := os.Stat(dir)
 		return errors.Is(err, os.ErrNotExist)
 	})
+	needed, err := NeededIn(dirs...)
+	if err != nil {
+		return err
+	}
 	chunks, _, err := ledger.List(dirs...)
 	missing := synod.SeqNo(1)
 	for _, c := range chunks {
@@ -83,7 +88,7 @@ func (s *search) run(dirs []string) error {
 			missing = max(missing, c.Last+1)
 		}
 	}
-	s.found.WholeLedger = missing >= s.next
+	s.found.WholeLedger = missing >= s.next && needed == 0
 	for _, c := range chunks {
 		if err == nil && !s.reached && !c.Recovery && c.First <= s.next && (c.Last == 0 || c.Last >= s.next) {
 			err = s.chunk(c)
@@ -99,7 +104,7 @@ func (s *search) chunk(c ledger.Chunk) error {
 		return err
 	}
 	defer f.Close()
-	scanner, err := ledger.NewScanner(f, c.SizeBytes, c.First)
+	scanner, err := ledger.NewScannerByName(f, c.SizeBytes, c.Name()) // all that the search reads is kept
 	for err == nil && !s.reached {
 		var e *ledger.Entry
 		if e, err = scanner.Next(); err == nil && e.TxID.SeqNo == s.next {
@@ -114,7 +119,7 @@ func (s *search) chunk(c ledger.Chunk) error {
 }
 
 func (s *search) entry(e *ledger.Entry) error {
-	if e.TxID.SeqNo == s.evidence {
+	if e.TxID.SeqNo == s.evidence && !e.Pruned {
 		s.found.Evidence = e
 	}
 	maps, err := kv.DecodeDomain(e.PublicMaps, true)

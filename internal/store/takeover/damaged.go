@@ -18,7 +18,7 @@ const searchedMax = 64 << 20
 // a crash has cut off is no damage.
 func IsDamaged(f io.ReaderAt, size int64, n ledger.Name) bool {
 	const header = 8 // bytes
-	s, err := ledger.NewScanner(f, size, n.Start)
+	s, err := ledger.NewScannerByName(f, size, n)
 	if err != nil {
 		return n.Committed || size >= header // else the node ended while it created the file
 	}
@@ -49,7 +49,7 @@ func IsEndDamaged(f io.ReaderAt, size int64, n ledger.Name, bytes int64) bool {
 	end := ledger.Excerpt{Count: int(math.Ceil(entries * float64(bytes) / float64(size)))}
 	var leaves check.Leaves
 	var last synod.SeqNo
-	for e, err := range end.Read(f, size, n.Start) {
+	for e, err := range end.ReadByName(f, size, n) {
 		if err != nil || leaves.Add(e.Entry) != nil {
 			return true
 		}

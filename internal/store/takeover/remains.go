@@ -12,6 +12,7 @@ import (
 	"synod/internal/store/check"
 	"synod/internal/store/hostfile"
 	"synod/internal/store/ledger"
+	"synod/internal/store/snapshot"
 	"synod/internal/store/tables"
 )
 
@@ -24,6 +25,7 @@ type Remains struct {
 	Damaged bool
 
 	chunks []ledger.Chunk
+	pruned synod.SeqNo // see snapshot.Needed
 }
 
 // ReadRemains reads the end of the ledger in a directory. A missing directory counts as empty.
@@ -42,7 +44,11 @@ func ReadRemains(dir string) *Remains {
 	if err != nil {
 		return &Remains{Damaged: true}
 	}
-	r := &Remains{chunks: slices.DeleteFunc(chunks, func(c ledger.Chunk) bool { return c.Recovery })}
+	pruned, err := snapshot.NeededIn(dirs...)
+	if err != nil {
+		return &Remains{Damaged: true}
+	}
+	r := &Remains{pruned: pruned, chunks: slices.DeleteFunc(chunks, func(c ledger.Chunk) bool { return c.Recovery })}
 	r.Last, r.Signer = lastSignatureIn(r.chunks)
 	for _, c := range slices.Backward(r.chunks) {
 		r.Damaged = !isSound(c)
@@ -104,8 +110,9 @@ func statusAfter(e *ledger.Entry, before tables.ServiceStatus) tables.ServiceSta
 
 // Covers reports whether this ledger has each commit of another. Under one key, the ledger that would win an
 // election has them, unless it began from a snapshot and lacks earlier files. Only its copy covers a damaged ledger.
+// A ledger that is pruned further covers no other, because it is of no use without a snapshot.
 func (r *Remains) Covers(other *Remains) bool {
-	if r.Signer != other.Signer || r.Damaged != other.Damaged || r.Last.Compare(other.Last) < 0 {
+	if r.Signer != other.Signer || r.Damaged != other.Damaged || r.Last.Compare(other.Last) < 0 || r.pruned > other.pruned {
 		return false
 	}
 	own := map[synod.SeqNo]ledger.Chunk{}

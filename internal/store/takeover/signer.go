@@ -40,14 +40,15 @@ func lastSignatureIn(chunks []ledger.Chunk) (id synod.TxID, signer string) {
 	return synod.TxID{}, ""
 }
 
-// lastEntry returns the last wanted entry in a file, as far as the file can be read; nil if there is none.
+// lastEntry returns the last wanted entry in a file, as far as the file can be read; nil if there is none. wanted
+// also gets the stubs of a pruned file.
 func lastEntry(c ledger.Chunk, wanted func(*ledger.Entry) bool) (last *ledger.Entry) {
 	f, err := hostfile.Open(c.File, os.O_RDONLY)
 	if err != nil {
 		return nil
 	}
 	defer f.Close() //nolint:errcheck // only read
-	scanner, err := ledger.NewScanner(f, c.SizeBytes, c.First)
+	scanner, err := ledger.NewScannerByName(f, c.SizeBytes, c.Name())
 	for err == nil {
 		var e *ledger.Entry
 		e, err = scanner.Next()

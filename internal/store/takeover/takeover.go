@@ -22,6 +22,7 @@ func Ledger(ctx context.Context, to, from string) error {
 	for _, e := range entries {
 		switch {
 		case e.Name() == ledger.IncomingDir: // its file has a committed name, but is still being written
+		case e.Name() == ledger.PruningDir:
 		case e.IsDir():
 			if err := Ledger(ctx, filepath.Join(to, e.Name()), filepath.Join(from, e.Name())); err != nil {
 				return err
