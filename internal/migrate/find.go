@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -94,4 +95,16 @@ func (f *files) add(path string, size int64) {
 			f.configs = append(f.configs, path)
 		}
 	}
+}
+
+// prunedFile returns the path of a pruned ledger file, or "". CCF writes none.
+func (f *files) prunedFile() string {
+	for _, dir := range slices.Sorted(maps.Keys(f.ledgers)) {
+		for _, n := range f.ledgers[dir] {
+			if n.Pruned != 0 {
+				return filepath.Join(dir, n.String())
+			}
+		}
+	}
+	return ""
 }

@@ -84,6 +84,7 @@ func TestEachMigrationObstacleIsReported(t *testing.T) {
 			f.remove("ledger/ledger_20", "snapshots")
 		}, Operator, "nothing was committed after 4.19"},
 		"a gap before the snapshot": {"7", func(f directory) { f.remove("ledger/ledger_9-") }, Operator, "the data moves with the snapshot"},
+		"a pruned file":             {"7", func(f directory) { f["ledger/ledger_1-8.pruned_8"] = "" }, Blocks, "pruned by retention"},
 		"no certificate":            {"7", func(f directory) { f.remove("ledger", "service_cert") }, Blocks, "--service-cert"},
 		"a missing file":            {"7", func(f directory) { f.remove("snapshots", "ledger/ledger_13") }, Blocks, "13 to 19"},
 		"an old copy":               {"7", func(f directory) { f.remove("snapshots", "ledger/ledger_13", "ledger/ledger_20") }, Blocks, "does not end with the identity"},

@@ -99,6 +99,11 @@ func (p *Plan) add(kind Kind, about, format string, args ...any) {
 
 // fromLedger plans the move of a service with data.
 func (p *Plan) fromLedger(ctx context.Context, found *files) error {
+	pruned := found.prunedFile()
+	if pruned != "" {
+		p.add(Blocks, "ledger", "%s is pruned by retention, so it is of a Synod service and has no state: recover that service from its snapshot and ledger instead", pruned)
+		return nil
+	}
 	expected, err := p.expectedKeys(found)
 	if err != nil {
 		return err

@@ -39,6 +39,13 @@ func NoteFloor(env *Env, r *ledgercheck.Report) {
 	}
 }
 
+// NotePruned tells the user for which entries a result relies on the service's record.
+func NotePruned(env *Env, r *ledgercheck.Report) {
+	if r.Pruned != nil {
+		_, _ = fmt.Fprintf(env.Stderr, "note: %s\n", r.Pruned.Describe())
+	}
+}
+
 // WarnOfUnchecked tells the user about signatures that the check of a ledger could not verify.
 func WarnOfUnchecked(env *Env, r *ledgercheck.Report) {
 	if !r.Unchecked.IsZero() {
@@ -50,6 +57,7 @@ func WarnOfUnchecked(env *Env, r *ledgercheck.Report) {
 func NoteLedger(env *Env, r *ledgercheck.Report) {
 	_, _ = fmt.Fprintf(env.Stderr, "note: %s\n", WhoseLedger(r))
 	NoteFloor(env, r)
+	NotePruned(env, r)
 	WarnOfUnchecked(env, r)
 	if r.Unsigned > 0 {
 		Warn(env, "%s. They are left out", UnsignedEntries(r))

@@ -8,7 +8,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"io/fs"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -44,6 +43,9 @@ Checks the digest of each file, its entries against its name, and that it
 continues the previous file. Then verifies the whole directory with
 --service-cert, also the files that were there before. Exit code 3: a file was
 damaged or changed. Remove it and the later ones, and run the command again.
+
+If retention has pruned the files, also fetches the snapshot with the state up
+to there into DIR/snapshots, and verifies it. Earlier files in DIR stay whole.
 
 ` + verdict.CheckpointHelp + `
 
@@ -100,10 +102,17 @@ enabled_operator_features.`,
 				"or the service was rolled back. Move it out of the directory, and download again", path)
 		}
 		command.NoteFloor(env, r)
+		command.NotePruned(env, r)
 		command.WarnOfUnchecked(env, r)
 		command.WarnOfUnreadFiles(env, r)
 		if r.Unsigned > 0 {
 			command.Warn(env, "%s", command.UnsignedEntries(r))
+		}
+		if d.base.prunedTo > 0 {
+			err = d.keepSnapshot(ctx, checker, r.Services)
+		}
+		if err != nil {
+			return err
 		}
 		committed := compareWithCommit(ctx, env, cl, r.Good)
 		first, state := min(d.first, r.Chunks[0].First), "verified"
@@ -116,7 +125,14 @@ enabled_operator_features.`,
 		if !r.After.IsZero() {
 			result["after"] = r.After
 		}
+		if r.Pruned != nil {
+			result["pruned"] = r.Pruned
+		}
 		var ranges strings.Builder
+		if d.base.prunedTo > 0 {
+			result["snapshot"] = d.base.path
+			fmt.Fprintf(&ranges, "snapshot  %s has the state that the pruned files lack: keep it with them\n", d.base.path)
+		}
 		check.PrintRanges(&ranges)
 		return p.Line(result, "fetched %d files, %d bytes; the directory ends at entry %d, %s up to %s\n%s%s",
 			len(d.fetched), d.bytes, d.next-1, state, r.Good, &ranges, command.WhoseLedger(r))
@@ -167,6 +183,7 @@ type ledgerCopy struct {
 	part    int64 // see partBytes
 
 	differing []string // open files with other bytes than the service has
+	base      baseSnapshot
 
 	// These are for the progress. It counts entries, because a node does not say how large its ledger is.
 	committed, start synod.SeqNo
@@ -218,18 +235,17 @@ func (d *ledgerCopy) run(ctx context.Context) error {
 		d.first, d.next = files[0].First, files[len(files)-1].Last+1
 	}
 	d.start, d.began = d.next, time.Now()
-	for {
-		name, err := d.chunk(ctx)
-		if wire := (*synod.Error)(nil); errors.As(err, &wire) && wire.Status == http.StatusNotFound && wire.Code == synod.CodeResourceNotFound {
-			break // that is all for now
+	d.base.prunedTo = prunedTo(files)
+	err = d.completeFiles(ctx, len(files) == 0)
+	// The transaction that proves a snapshot may be in a later file, and the horizon may move meanwhile.
+	for round := 0; err == nil && !d.base.isEnough() && round < attemptsMax; round++ {
+		err = d.findSnapshot(ctx)
+		if err == nil {
+			err = d.completeFiles(ctx, false)
 		}
-		if err != nil {
-			return fmt.Errorf("fetch the chunk with entry %d: %w", d.next, err)
-		}
-		if len(files)+len(d.fetched) == 0 {
-			d.first = name.Start
-		}
-		d.fetched, d.next = append(d.fetched, name.String()), name.End+1
+	}
+	if err != nil {
+		return err
 	}
 	err = d.dropReplaced()
 	if err != nil {
@@ -246,10 +262,38 @@ func (d *ledgerCopy) run(ctx context.Context) error {
 		return hint.Add(fmt.Errorf("entry %d is not in a committed ledger file yet", d.next),
 			"files are completed by the action trigger_ledger_chunk, and by each snapshot")
 	}
-	if err := os.Remove(parts); err != nil && !errors.Is(err, fs.ErrNotExist) {
+	err = os.RemoveAll(parts) // it may have the beginning of a file that the service has pruned since
+	if err != nil {
 		return err
 	}
 	return ledger.Disk().SyncDir(d.dir)
+}
+
+// attemptsMax is how often a download begins a file, or looks for a snapshot, while the service prunes.
+const attemptsMax = 4
+
+// completeFiles fetches the committed files from the next entry on. isEmpty says that the directory has none yet.
+func (d *ledgerCopy) completeFiles(ctx context.Context, isEmpty bool) error {
+	for attempt := 1; ; attempt++ {
+		name, err := d.chunk(ctx)
+		// A node that prunes a file gives it another name and other bytes.
+		isReplaced := errors.As(err, new(download.MismatchError)) || (isNotFound(err) && name.Committed)
+		if isReplaced && attempt < attemptsMax {
+			continue
+		}
+		if wire := (*synod.Error)(nil); errors.As(err, &wire) && wire.Status == http.StatusNotFound && wire.Code == synod.CodeResourceNotFound {
+			return nil // that is all for now
+		}
+		if err != nil {
+			return fmt.Errorf("fetch the chunk with entry %d: %w", d.next, err)
+		}
+		if isEmpty && len(d.fetched) == 0 {
+			d.first = name.Start
+		}
+		d.fetched, d.next = append(d.fetched, name.String()), name.End+1
+		d.base.prunedTo = max(d.base.prunedTo, name.Pruned)
+		attempt = 0
+	}
 }
 
 // chunk fetches the chunk that holds the next entry, part by part, each from any
@@ -294,8 +338,21 @@ func (d *ledgerCopy) chunk(ctx context.Context) (ledger.Name, error) {
 	return name, wholefile.Rename(part, filepath.Join(d.dir, name.String()))
 }
 
-// fill fetches what a file lacks.
+// remoteFile is a file that the service offers.
+type remoteFile struct {
+	path             string
+	name, nameHeader string
+	size             int64
+	extra            int64 // bytes to add to the end of each range
+}
+
+// fill fetches what a ledger file lacks.
 func (d *ledgerCopy) fill(ctx context.Context, f *os.File, path string, name ledger.Name, size int64) error {
+	return d.fillFrom(ctx, f, remoteFile{path: path, name: name.String(), nameHeader: nameHeader, size: size})
+}
+
+func (d *ledgerCopy) fillFrom(ctx context.Context, f *os.File, from remoteFile) error {
+	size := from.size
 	info, err := f.Stat()
 	if err != nil {
 		return err
@@ -306,8 +363,8 @@ func (d *ledgerCopy) fill(ctx context.Context, f *os.File, path string, name led
 	}
 	get := func(ctx context.Context, at int64) (*http.Response, error) {
 		d.reportProgress(ctx)
-		span := fmt.Sprintf("bytes=%d-%d", at, min(at+d.part, size)-1)
-		resp, err := d.client.Do(ctx, client.Request{Path: path, Header: http.Header{"Range": {span}}})
+		span := fmt.Sprintf("bytes=%d-%d", at, min(at+d.part, size)-1+from.extra)
+		resp, err := d.client.Do(ctx, client.Request{Path: from.path, Header: http.Header{"Range": {span}}})
 		if err != nil {
 			return nil, err
 		}
@@ -326,7 +383,7 @@ func (d *ledgerCopy) fill(ctx context.Context, f *os.File, path string, name led
 		}
 		return false
 	}
-	rest := download.NewReader(ctx, download.File{Get: get, Retry: retry, Size: size, Version: name.String(), VersionHeader: nameHeader}, at)
+	rest := download.NewReader(ctx, download.File{Get: get, Retry: retry, Size: size, Version: from.name, VersionHeader: from.nameHeader}, at)
 	defer func() { _ = rest.Close() }()
 	n, err := io.Copy(io.NewOffsetWriter(f, at), rest)
 	d.bytes += n
@@ -352,7 +409,7 @@ func checkChunk(f *os.File, name ledger.Name, size int64, digest string) error {
 	if got := ":" + base64.StdEncoding.EncodeToString(h.Sum(nil)) + ":"; got != digest {
 		return command.Unverified(fmt.Errorf("%s has digest %s; the node announced %s", name, got, digest))
 	}
-	s, err := ledger.NewScanner(f, size, name.Start)
+	s, err := ledger.NewScannerByName(f, size, name)
 	if err != nil {
 		return command.Unverified(fmt.Errorf("%s: %w", name, err))
 	}

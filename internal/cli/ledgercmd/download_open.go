@@ -169,21 +169,26 @@ func (d *ledgerCopy) extend(path string, at int64, entries []byte) error {
 	})
 }
 
-// dropReplaced removes each open file whose bytes are all in a complete file.
+// dropReplaced removes each open file whose bytes are all in a complete file, or were before retention pruned that.
 func (d *ledgerCopy) dropReplaced() error {
 	files, skipped, err := ledger.List(d.dir)
 	if err != nil {
 		return err
 	}
-	complete := map[string]string{} // by the path of its open file
+	complete := map[string]ledger.Chunk{} // by the path of its open file
 	for _, c := range ledger.OnlyCommitted(files) {
-		complete[filepath.Join(d.dir, ledger.Name{Start: c.First}.String())] = c.File
+		complete[filepath.Join(d.dir, ledger.Name{Start: c.First}.String())] = c
 	}
 	for _, path := range skipped {
-		if complete[path] == "" {
+		c, ok := complete[path]
+		if !ok {
 			continue
 		}
-		err = checkContained(path, complete[path])
+		if c.Pruned != 0 {
+			err = checkPrunedFrom(path, c)
+		} else {
+			err = checkContained(path, c.File)
+		}
 		if err == nil {
 			err = wholefile.Remove(path)
 		}
@@ -223,6 +228,39 @@ func checkContained(open, complete string) error {
 		}
 		if n < len(ours) {
 			return nil
+		}
+	}
+}
+
+// checkPrunedFrom returns errDiffers unless a pruned file has the leaf of each entry of an open one, and each entry that must stay.
+func checkPrunedFrom(open string, pruned ledger.Chunk) error {
+	part, err := os.Open(filepath.Clean(open))
+	if err != nil {
+		return err
+	}
+	defer part.Close() //nolint:errcheck // only read
+	info, err := part.Stat()
+	if err != nil {
+		return err
+	}
+	whole, err := os.Open(filepath.Clean(pruned.File))
+	if err != nil {
+		return err
+	}
+	defer whole.Close() //nolint:errcheck // only read
+	ours, oursErr := ledger.NewScanner(part, info.Size(), pruned.First)
+	theirs, theirsErr := ledger.NewScannerByName(whole, pruned.SizeBytes, pruned.Name())
+	if oursErr != nil || theirsErr != nil {
+		return errDiffers
+	}
+	for {
+		had, oursErr := ours.Next()
+		if errors.Is(oursErr, io.EOF) {
+			return nil
+		}
+		got, theirsErr := theirs.Next()
+		if oursErr != nil || theirsErr != nil || had.Leaf() != got.Leaf() || had.Kept() != got.Kept() {
+			return errDiffers
 		}
 	}
 }

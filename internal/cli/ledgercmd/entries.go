@@ -55,9 +55,13 @@ type checkedEntry struct {
 	raw []byte
 }
 
-// readEntries checks a part of a ledger, and then calls show with each of its entries.
+// readEntries checks a part of a ledger, and then calls show with each of its entries. It passes over those that
+// retention has removed, which are in the report.
 func readEntries(ctx context.Context, checker ledgercheck.Checker, part ledgercheck.Part, dirs []string, show func(*checkedEntry) error) (*ledgercheck.Report, error) {
 	visit := func(e ledgercheck.Entry) error {
+		if e.Pruned {
+			return nil
+		}
 		decoded, err := report.ShowEntry(e.Entry, e.File, e.Offset)
 		if err != nil {
 			return err

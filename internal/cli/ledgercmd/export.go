@@ -26,7 +26,7 @@ func newLedgerExport(env *command.Env) *cobra.Command {
 		Long: `Writes the entries of a ledger in the format of synod ledger show -o json, one on
 each line: the writes to public tables, the digests, and the size of the
 encrypted private part. Name read-only ledger directories as well. Earlier files
-need not exist.
+need not exist. Entries that retention has removed are left out, with a note.
 
 The entries are first verified with --service-cert, whose fingerprint is then in
 "trusted". Without it, the files are only checked for consistency. Entries after
@@ -94,6 +94,7 @@ func (x *exporter) run(ctx context.Context, dirs []string, out io.Writer) error 
 	}
 	fmt.Fprintf(x.env.Stderr, "note: %s\n", command.WhoseLedger(r))
 	command.NoteFloor(x.env, r)
+	command.NotePruned(x.env, r)
 	command.WarnOfUnchecked(x.env, r)
 	if wanted, first := max(x.part.First, 1), r.Chunks[0].First; first > wanted {
 		command.Warn(x.env, "entries %d to %d are missing: the files begin after them", wanted, first-1)

@@ -74,6 +74,9 @@ func chunkState(ch ledger.Chunk) string {
 	if ch.Committed {
 		state = "committed"
 	}
+	if ch.Pruned != 0 {
+		state += fmt.Sprintf(", pruned up to %d", ch.Pruned)
+	}
 	if ch.Recovery {
 		state += ", recovery"
 	}
@@ -115,6 +118,9 @@ another service.` + formsHelp,
 			return nil
 		})
 		switch {
+		case found == nil && refusal == nil && r.Pruned != nil:
+			return hint.Add(fmt.Errorf("retention has removed entry %d: the service has moved its horizon to %d, in %s", seqno, r.Pruned.Horizon, r.Pruned.RecordedAt),
+				"only a copy from before the pruning has it. Its receipt still verifies")
 		case found == nil:
 			return cmp.Or(refusal, hint.Add(fmt.Errorf("no entry %d in %s", seqno, a[0]), "list the files with: synod ledger ls "+a[0]))
 		case !want.IsZero() && found.TransactionID != want.String():

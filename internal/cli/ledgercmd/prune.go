@@ -26,7 +26,10 @@ is identical. Otherwise removes nothing and prints the reason. History and
 receipts still need the removed files: add the copy to
 ledger.read_only_directories of the node.
 
-Stop the node first, unless it already has the copy as a read-only directory.`,
+Stop the node first, unless it already has the copy as a read-only directory.
+
+This only moves files to an archive. It erases nothing, and removes no snapshot.
+To let old transactions go, members vote for retention.`,
 		Example: "  synod ledger prune ledger --snapshots snapshots --copy backup --service-cert service_cert.pem --dry-run",
 		Args:    command.Args(cobra.ExactArgs(1)),
 	}

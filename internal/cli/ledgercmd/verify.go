@@ -9,6 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"synod"
 	"synod/internal/cli/command"
 	"synod/internal/cli/verdict"
 	"synod/internal/consensus/recovery"
@@ -32,6 +33,9 @@ The files alone do not show which service wrote them. Pass the service's
 certificate with --service-cert. Without it, the result is only "consistent".
 Entries after the last signature are reported as unsigned, and are not counted.
 In a committed file they are an error.
+
+Files that retention has pruned verify only together with the later ones, which
+have the service's record of what it has let go.
 
 A trust file (--policy) replaces the certificate, also after a recovery: members
 must have signed the succession to the ledger's last key, and the ledger must
@@ -85,6 +89,8 @@ func printReport(ctx context.Context, p *command.Printer, dirs []string, check *
 	switch {
 	case ctx.Err() != nil:
 	case !r.After.IsZero(): // a recovery reads the files before a checkpoint too
+	case prunedTo(r.Chunks) > 0:
+		refusal = fmt.Errorf("they are pruned, and only a snapshot of entry %d or later has the state up to there", prunedTo(r.Chunks))
 	case err == nil && len(dirs) == 1 && keptWhole(r):
 		cut = &recovery.Cut{After: r.Good, File: r.Chunks[len(r.Chunks)-1].File, Offset: r.End}
 	default:
@@ -108,6 +114,8 @@ func printReport(ctx context.Context, p *command.Printer, dirs []string, check *
 	check.Print(w, hasKey, err)
 	switch {
 	case !r.After.IsZero():
+	case prunedTo(r.Chunks) > 0:
+		fmt.Fprintf(w, "recovery  needs more than these files: %s\n", refused)
 	case refusal != nil:
 		fmt.Fprintf(w, "recovery  would refuse these files, unless it has a snapshot after the fault: %s\n", refused)
 	case cut.Dropped == 0 && !cut.Damaged:
@@ -129,4 +137,12 @@ func printReport(ctx context.Context, p *command.Printer, dirs []string, check *
 func keptWhole(r *ledgercheck.Report) bool {
 	return r.Good == r.Last && r.Torn == nil && len(r.Skipped) == 0 &&
 		!slices.ContainsFunc(r.Chunks, func(c ledger.Chunk) bool { return c.Recovery || c.Last == 0 })
+}
+
+// prunedTo returns the last entry that the names of the files call pruned, or 0.
+func prunedTo(files []ledger.Chunk) (last synod.SeqNo) {
+	for _, c := range files {
+		last = max(last, c.Pruned)
+	}
+	return last
 }

@@ -79,7 +79,7 @@ func (c *Check) mayBeOtherFiles(err error) bool {
 	switch {
 	case err == nil || c.unsaved != nil || c.from == nil || !c.from.Unconfirmed:
 		return false
-	case errors.Is(err, ledgercheck.ErrNotContinued):
+	case errors.Is(err, ledgercheck.ErrNotContinued), errors.As(c.refusal, new(*ledgercheck.Unproven)):
 		return true
 	case c.refusal == nil || errors.As(c.refusal, new(*ledgercheck.MissingTransaction)):
 		return false
@@ -93,7 +93,7 @@ func (c *Check) explain(err error) error {
 	case !c.from.HasEntries():
 	case errors.Is(err, ledgercheck.ErrNotContinued):
 		return hint.Add(command.Unverified(err), fmt.Sprintf("keep %s, which shows that the ledger had reached %s, and try another copy of the ledger", c.Checkpoint, c.from.Through))
-	case c.refusal == nil || errors.As(c.refusal, new(*ledgercheck.Mismatch)):
+	case c.refusal == nil || errors.As(c.refusal, new(*ledgercheck.Mismatch)) || errors.As(c.refusal, new(*ledgercheck.Unproven)):
 	case c.Ledger == nil:
 		return hint.Add(err, otherCheckpoint)
 	case c.Ledger.Good.SeqNo <= c.from.Through.SeqNo: // no later signature confirms the checkpoint, so it may be at fault

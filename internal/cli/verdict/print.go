@@ -111,6 +111,9 @@ func printSigned(w io.Writer, r *ledgercheck.Report, hasKey bool, err error) {
 	default:
 		_, _ = fmt.Fprintln(w, "good      nothing: no valid signature")
 	}
+	if r.Pruned != nil {
+		_, _ = fmt.Fprintf(w, "pruned    %s\n", r.Pruned.Describe())
+	}
 	if !r.Unchecked.IsZero() {
 		_, _ = fmt.Fprintf(w, "unchecked %s\n", r.Unchecked.Describe())
 	}

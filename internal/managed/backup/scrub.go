@@ -215,7 +215,7 @@ func (s *Scrubber) verify(ctx context.Context, st Store, stepBytes int64) error 
 	return inScratch(s.Scratch, func(dir string) error {
 		if end < len(s.files) {
 			// An earlier identity may have signed this part. The trusted key covers it in the last step.
-			report, err := m.verifyLedger(ctx, st, dir, files, s.progress.Checkpoint, Options{WithoutKey: true, Sparse: true})
+			report, err := m.verifyLedger(ctx, st, dir, files, s.progress.Checkpoint, Options{WithoutKey: true, Sparse: true, moreFiles: true})
 			if err == nil {
 				s.progress.Checkpoint = report.Checkpoint
 				s.advance(end)

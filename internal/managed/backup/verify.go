@@ -42,6 +42,8 @@ type Options struct {
 	// made during a recovery, the manifest already names the next service.
 	ForRestore bool
 
+	// moreFiles is that of ledgercheck.Options.
+	moreFiles bool
 	// save and saveEvery are Save and SaveEvery of ledgercheck.Options.
 	save      func(*ledgercheck.Checkpoint) error
 	saveEvery int64
@@ -127,7 +129,7 @@ func (m *Manifest) verifyLedger(ctx context.Context, st Store, dir string, files
 	if err := m.download(ctx, st, files, dir); err != nil {
 		return nil, err
 	}
-	options := ledgercheck.Options{From: from, Contains: o.Contains, Sparse: o.Sparse, Save: o.save, SaveEvery: o.saveEvery}
+	options := ledgercheck.Options{From: from, Contains: o.Contains, Sparse: o.Sparse, MoreFiles: o.moreFiles, Save: o.save, SaveEvery: o.saveEvery}
 	report, err := verify(ctx, options, filepath.Join(dir, ledgerDir))
 	switch {
 	case err == nil, isLocalFault(ctx, err):

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"encoding/pem"
 	"fmt"
+	"slices"
 	"sort"
 
 	"synod"
@@ -35,13 +36,17 @@ type State struct {
 // Last returns the last transaction of a copy from FromLedger.
 func (s *State) Last() synod.TxID { return s.store.Tip() }
 
-// FromLedger reads the tables from the signed entries of a service's ledger files.
+// FromLedger reads the tables from the signed entries of a service's ledger files. Of pruned files, it reads none of the
+// application's tables.
 func FromLedger(ctx context.Context, checker ledgercheck.Checker, dirs ...string) (*State, error) {
 	s := &State{store: kv.New()}
 	visit := func(e ledgercheck.Entry) error {
 		maps, err := kv.DecodeDomain(e.PublicMaps, true)
 		if err != nil {
 			return err
+		}
+		if e.OfPrunedLedger() { // an old row of the application could make a write look like no change
+			maps = slices.DeleteFunc(maps, func(m kv.MapWrites) bool { return !tables.IsKept(m.Name) })
 		}
 		if e.IsSignature() {
 			defer s.store.Compact(e.TxID.SeqNo)

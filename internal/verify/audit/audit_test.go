@@ -186,3 +186,19 @@ func TestHiddenRoutesAreNamed(t *testing.T) {
 		t.Error("a record of a later version was read")
 	}
 }
+
+func TestHorizonIsShownAsTheNodesWord(t *testing.T) {
+	node := fakeNode{
+		"/node/network":           string(testkit.Must(json.Marshal(map[string]any{"service_certificate": newParty().pem()}))),
+		"/node/attestations/self": "{}", "/node/attestations": "{}",
+	}
+	for state, want := range map[string]synod.SeqNo{`{}`: 0, `{"retention":{"horizon":70}}`: 70} {
+		node["/node/state"] = state
+		r := testkit.Must(Check(testkit.Must(Collect(t.Context(), node, "https://a")), Options{}))
+		isNoted := strings.Contains(strings.Join(r.Notes, " "), "transactions from 1 to 70")
+		isUnsigned := strings.Contains(strings.Join(r.Unsigned, " "), "horizon")
+		if r.Horizon != want || isNoted != (want > 0) || isUnsigned != (want > 0) {
+			t.Errorf("%s: got the horizon %d, unsigned %q and the notes %q", state, r.Horizon, r.Unsigned, r.Notes)
+		}
+	}
+}

@@ -56,6 +56,8 @@ type Record struct {
 	History  *History `json:"history,omitempty"`
 	// SecondIdentity reports whether the service names an ML-DSA identity, as in CCF 8.
 	SecondIdentity bool `json:"second_identity,omitempty"`
+	// Horizon is the entry up to which retention has removed the application's transactions, or 0.
+	Horizon synod.SeqNo `json:"horizon,omitempty"`
 	// Successions are the members' signed statements, if the service was recovered.
 	Successions [][]byte `json:"successions,omitempty"`
 	// NoHistory says why there is no History.
@@ -128,6 +130,9 @@ func (r *Record) gather(g *evidence.Gatherer, nonce []byte) (committed synod.TxI
 		Previous    string     `json:"previous_service_identity"`
 		Committed   synod.TxID `json:"transaction_id"`
 		Second      string     `json:"pq_service_certificate"`
+		Retention   struct {
+			Horizon synod.SeqNo `json:"horizon"`
+		} `json:"retention"`
 	}
 	if json.Unmarshal(body, &said) != nil || said.Certificate == "" {
 		return committed, fmt.Errorf("%s is not a node of a service: %s has no certificate", r.Address, evidence.PathNetwork)
@@ -142,11 +147,12 @@ func (r *Record) gather(g *evidence.Gatherer, nonce []byte) (committed synod.TxI
 	if len(g.Need) > 0 {
 		return committed, nil // ask for the commit last, so that the history includes what was read
 	}
-	for _, path := range []string{"/node/service/previous_identity", "/node/commit"} {
+	for _, path := range []string{"/node/service/previous_identity", "/node/state", "/node/commit"} {
 		body, _ := g.Get(path) // the report says what is missing
 		_ = json.Unmarshal(body, &said)
 	}
 	r.Previous = said.Previous
+	r.Horizon = said.Retention.Horizon
 	if said.Recoveries > 0 || answers.MayHaveSignedFirmware() {
 		// CCF and releases up to 0.3.0 have none. An audit with a trust file then says that signatures are missing.
 		list, _ := g.Get(succession.Path)

@@ -8,6 +8,7 @@ import (
 	"time"
 	"unicode"
 
+	"synod"
 	"synod/internal/base/printable"
 	"synod/internal/consortium/readers"
 	"synod/internal/crypto/attest"
@@ -61,6 +62,8 @@ type Report struct {
 	// ReceiptBy is the fingerprint of the identity that has signed a verified Receipt.
 	ReceiptBy  string          `json:"receipt_by,omitempty"`
 	WhoCanRead *readers.Answer `json:"who_can_read"`
+	// Horizon is that of the Record.
+	Horizon synod.SeqNo `json:"horizon,omitempty"`
 	// Notes say what is missing, and what is only the service's word.
 	Notes []string `json:"notes"`
 }
@@ -107,6 +110,12 @@ func Check(rec *Record, o Options) (*Report, error) {
 	if rec.History != nil {
 		r.note("who is a member, members' names, what each proposal changed, and whether all votes are shown are unsigned, up to transaction %s. "+
 			"synod ledger verify --governance checks them in a copy of the ledger", h.UpTo)
+	}
+	if rec.Horizon != 0 {
+		r.Horizon = rec.Horizon
+		r.Unsigned = append(r.Unsigned, "horizon")
+		r.note("the node says that retention removes the application's transactions from 1 to %d. That no vote has gone with them rests on the service's record, "+
+			"which synod ledger verify checks in a copy of the ledger", rec.Horizon)
 	}
 	if !o.Live {
 		r.note("this is a record. Whoever made it or passed it on could have changed what is not signed, and its evidence may be old")

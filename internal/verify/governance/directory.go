@@ -28,7 +28,10 @@ func Continue(ctx context.Context, checker ledgercheck.Checker, o ledgercheck.Op
 	if err != nil {
 		return nil, nil, fmt.Errorf("the checkpoint is unusable: %w", err)
 	}
-	o.Visit = func(e ledgercheck.Entry) error { return r.add(e.Entry, e.RootAt) }
+	o.Visit = func(e ledgercheck.Entry) error {
+		r.keptUpTo = e.KeptUpTo
+		return r.add(e.Entry, e.RootAt)
+	}
 	o.VisitState = r.save
 	integrity, err := checker(ctx, o, dirs...)
 	if integrity == nil || (err != nil && o.Save != nil) {

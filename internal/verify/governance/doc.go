@@ -20,5 +20,5 @@
 // The package starts no goroutine of its own. A replay belongs to one goroutine.
 //
 // Reading order: report.go, directory.go, replay.go, saved.go, transaction.go, request.go,
-// proposal.go, ack.go, effects.go, framework.go, create.go, node.go, ccf7.go, list.go, who_can_read.go.
+// proposal.go, ack.go, effects.go, framework.go, create.go, node.go, ccf7.go, list.go, horizon.go, who_can_read.go.
 package governance

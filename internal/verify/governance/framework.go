@@ -38,6 +38,9 @@ func (t *transaction) framework() {
 	take("", tables.Raft, tables.RekeyDue)
 	t.checkList()
 	take("", tables.ListSegments, tables.ListBlocks)
+	t.checkKeptCounts()
+	t.checkHorizon()
+	take("", tables.Horizon, tables.KeptCounts, tables.RetentionClock)
 	take("", tables.NodeStarts, tables.NodeStatements)
 	if left[tables.NodeReaders] && t.readersKeepRoles() {
 		take("", tables.NodeReaders)

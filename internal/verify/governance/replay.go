@@ -36,6 +36,8 @@ type replay struct {
 	report    *Report
 	readers   readers.Record
 	list      list
+	ages      ages
+	keptUpTo  keptCounter
 
 	signed     map[string]bool // roots of signatures, in hex; see forgetRoots
 	recent     []string        // the newest of them, oldest first
@@ -51,6 +53,7 @@ func newReplay(ctx context.Context) (*replay, error) {
 	r := &replay{
 		ctx: ctx, store: kv.New(), report: &Report{Events: []Event{}, Findings: []Finding{}},
 		signed: map[string]bool{}, secretFrom: 1, list: newList(), endpoints: map[string]*app.Endpoint{},
+		keptUpTo: func(synod.SeqNo) (uint64, bool) { return 0, false },
 	}
 	engine, err := js.NewEngine(js.Config{Ahead: func() time.Duration { return time.Duration(r.clock.Load()) }})
 	if err != nil {
@@ -95,6 +98,7 @@ func (r *replay) add(e *ledger.Entry, roots roots) error {
 	}
 	if e.IsSignature() {
 		r.signature(e.TxID, roots)
+		r.noteTime(e)
 	}
 	r.newSecret(e.TxID, maps)
 	r.list.note(e.TxID.SeqNo, maps)

@@ -17,6 +17,7 @@ type saved struct {
 	Report  *Report       `json:"report"`
 	Readers readers.Saved `json:"readers"`
 	List    list          `json:"list"`
+	Ages    ages          `json:"ages"`
 
 	Signed     map[string]bool `json:"signed"`
 	Recent     []string        `json:"recent"`
@@ -43,7 +44,7 @@ type savedRow struct {
 // save is ledgercheck.Options.VisitState.
 func (r *replay) save() ([]byte, error) {
 	s := saved{
-		Report: r.report, Readers: r.readers.Save(), List: r.list, Signed: r.signed, Recent: r.recent, LastRoot: r.lastRoot,
+		Report: r.report, Readers: r.readers.Save(), List: r.list, Ages: r.ages, Signed: r.signed, Recent: r.recent, LastRoot: r.lastRoot,
 		SecretFrom: r.secretFrom, Resumes: r.resumes, Window: r.window, COSE: r.cose, Counted: r.counted,
 	}
 	tx := r.store.Begin()
@@ -78,6 +79,7 @@ func (r *replay) restore(from *ledgercheck.Checkpoint) error {
 	r.report = s.Report
 	r.readers = s.Readers.Restore()
 	r.list = s.List
+	r.ages = s.Ages
 	r.signed = s.Signed
 	r.recent = s.Recent
 	r.lastRoot = s.LastRoot

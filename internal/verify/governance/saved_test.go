@@ -66,7 +66,7 @@ func TestSavedReplayKeepsItsFindingsAndEachField(t *testing.T) {
 	if !reflect.DeepEqual(next.report, r.report) {
 		t.Errorf("got %+v, want %+v", next.report, r.report)
 	}
-	const unsaved = 5 // ctx, engine, clock, node and endpoints
+	const unsaved = 6 // ctx, engine, clock, node, endpoints and keptUpTo
 	fields, kept := reflect.TypeFor[replay]().NumField(), reflect.TypeFor[saved]().NumField()
 	if fields != kept+unsaved {
 		t.Errorf("a replay has %d fields, and a checkpoint %d of them: add the new field to saved.go", fields, kept)

@@ -35,6 +35,8 @@ type Checkpoint struct {
 	Floor []byte `json:"floor,omitempty"`
 	// Successions spares TrustFile.Verify the search of earlier files.
 	Successions *Successions `json:"successions,omitempty"`
+	// Retention is set if members have voted for it. A later run must still find the record for pruned files before it.
+	Retention *Tally `json:"retention,omitempty"`
 	// Visited is set by a run with Options.VisitState.
 	Visited *Visited `json:"visited,omitempty"`
 
@@ -83,7 +85,7 @@ func (d *reader) committed(c *ledger.Chunk, last bool) error {
 	}
 	next := &Checkpoint{
 		Version: checkpointVersion, Position: position, Views: slices.Clip(d.seen.Views),
-		SizeBytes: d.seen.SizeBytes, Signatures: d.seen.Signatures, COSESignatures: d.seen.COSESignatures,
+		SizeBytes: d.seen.SizeBytes, Signatures: d.seen.Signatures, COSESignatures: d.seen.COSESignatures, Retention: d.tally.saved(),
 	}
 	if err := d.chunk(c, last); err != nil {
 		return err

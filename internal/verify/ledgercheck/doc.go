@@ -9,10 +9,12 @@
 //   - the files follow one another, without a gap or an overlap;
 //   - the trusted key has made the last signature, and no other identity follows it. That signature covers all
 //     earlier entries, also those from before a recovery;
-//   - the entries after that signature are unsigned. They are counted separately, and no committed file has one.
+//   - the entries after that signature are unsigned. They are counted separately, and no committed file has one;
+//   - pruned files lack only entries below a signed horizon, and none that the service keeps.
 //
 // The package changes no file. A call starts at most GOMAXPROCS goroutines, which end before it returns.
 // Nodes do not link it.
 //
-// Reading order: verify.go, report.go, read.go, cose.go, files.go, workers.go, visit.go, part.go, checkpoint.go, save.go.
+// Reading order: verify.go, report.go, read.go, cose.go, files.go, workers.go, visit.go, part.go, checkpoint.go, save.go,
+// pruned.go, kept.go.
 package ledgercheck

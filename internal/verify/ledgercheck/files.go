@@ -82,7 +82,7 @@ func openChunk(c *ledger.Chunk) (*os.File, *ledger.Scanner, error) {
 		return nil, nil, errors.Join(err, f.Close())
 	}
 	c.SizeBytes = info.Size()
-	s, err := ledger.NewScanner(f, c.SizeBytes, c.First)
+	s, err := ledger.NewScannerByName(f, c.SizeBytes, c.Name())
 	if err != nil {
 		return nil, nil, errors.Join(inFile(err, c.File), f.Close())
 	}

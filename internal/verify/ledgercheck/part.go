@@ -14,7 +14,8 @@ import (
 //
 // A run for a part begins with the file that has First, so earlier files need not exist. It ends with the file in
 // which the key has signed Last. It proves that the service has signed these entries, and says nothing about
-// others. The report counts only the files that were read, and has no checkpoint.
+// others. If retention has removed some of them, it reads on to the service's record of that. The report counts
+// only the files that were read, and has no checkpoint.
 type Part struct{ First, Last synod.SeqNo }
 
 // has reports whether an entry is wanted. Without a part, all are.
@@ -105,5 +106,6 @@ func (d *reader) partEndsBefore(next ledger.Chunk) bool {
 	}
 	d.signatures.wait()
 	good := d.signatures.good
-	return good != nil && good.check.TxID.SeqNo == read
+	_, unproven := d.provePruned() // the record may come years later
+	return good != nil && good.check.TxID.SeqNo == read && unproven == nil
 }

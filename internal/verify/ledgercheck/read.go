@@ -32,7 +32,8 @@ type reader struct {
 	start      check.Position // before the first file
 	midway     bool           // a part begins after the first entry, so nodes and service are not known
 	signatures signatures
-	seen       Signed      // counts all entries so far; a copy goes with each signature
+	seen       Signed // counts all entries so far; a copy goes with each signature
+	tally      *tally
 	cose       coseHistory // of the signatures so far
 	signer     signer      // of the previous signature
 	next       *Checkpoint // of the last committed file so far
@@ -68,11 +69,16 @@ func newReader(ctx context.Context, keys trusted.List, o Options, dirs []string)
 	}
 	switch {
 	case len(chunks) == 0: // read reports it
+		o.From = nil
 	case o.From != nil:
 		err = d.resume(o.From)
 	case o.Part != nil:
 		d.beginPart()
 	}
+	if err != nil {
+		return nil, err
+	}
+	d.tally, err = newTally(d.verifier.Last(), o.From)
 	if err != nil {
 		return nil, err
 	}
@@ -139,6 +145,7 @@ func (d *reader) chunks() error {
 			return err
 		}
 		before = *c
+		d.tally.endFile(*c)
 		err := d.saveIfDue(*c)
 		if err != nil {
 			return err
@@ -208,13 +215,15 @@ func (d *reader) entry(c *ledger.Chunk, at, end int64, e *ledger.Entry) error {
 	}
 	d.compareRoots(e.TxID)
 	previous := d.verifier.Last()
-	signature, err := d.verifier.Add(e)
+	decoded := check.Decode(e)
+	signature, err := d.verifier.AddDecoded(decoded)
 	if err != nil {
 		if bad, ok := errors.AsType[*check.Error](err); ok {
 			bad.File, bad.Offset = c.File, at
 		}
 		return err
 	}
+	d.tally.add(e, decoded.Maps, d.options.Part.has(e.TxID.SeqNo))
 	d.seen.Entries++
 	d.seen.SizeBytes += end - at
 	if views := d.seen.Views; len(views) == 0 || views[len(views)-1].View != e.TxID.View {
@@ -245,6 +254,7 @@ func (d *reader) signature(j *job, previous synod.TxID) {
 	d.seen.Good, d.seen.Services = j.check.TxID, d.verifier.Services()
 	d.seen.Unchecked = d.verifier.Unchecked()
 	j.seen = d.seen
+	j.record = d.tally.Record
 	if n := len(d.seen.Services); n > 0 {
 		j.service = d.seen.Services[n-1]
 	}

@@ -16,6 +16,8 @@ type Report struct {
 	Signed
 	// Floor is set by TrustFile.Verify.
 	Floor *Floor `json:"floor,omitempty"`
+	// Pruned is set if retention has removed entries, which Entries counts too. Each caller must show it.
+	Pruned *Pruned `json:"pruned,omitempty"`
 
 	// Unsigned is the number of entries after Good. Anybody could have written them.
 	Unsigned uint64     `json:"unsigned_entries,omitempty"`

@@ -50,9 +50,10 @@ func (d *reader) saveProgress() error {
 	if err != nil {
 		return err
 	}
-	// The demands of a trust file are known to be met only at the end.
+	// The demands of a trust file are known to be met only at the end, and pruned files only at their record.
 	good := d.signatures.good
-	if good == nil || good.check.TxID.SeqNo < next.Through.SeqNo || d.options.demands != nil {
+	_, unproven := d.provePruned()
+	if good == nil || good.check.TxID.SeqNo < next.Through.SeqNo || d.options.demands != nil || unproven != nil {
 		next.markUnconfirmed(from)
 	}
 	return d.options.Save(&next)

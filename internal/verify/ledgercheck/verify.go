@@ -25,9 +25,13 @@ type Options struct {
 	// which covers the earlier ones. It is faster, and misses only an invalid signature that the service itself has
 	// signed over. If anything is wrong, the result is that of a full run.
 	Sparse bool
+	// MoreFiles says that another run continues from the report's Checkpoint, with later files. The record for pruned
+	// files may then come in those, and that run fails without it. Do not set it together with Visit or Save.
+	MoreFiles bool
 
 	// Visit gets the signed entries in order, after the verification. Of a damaged ledger, it gets those that are
-	// signed before the fault. After a *Mismatch it gets none. Its error ends the call.
+	// signed before the fault. After a *Mismatch it gets none, and none of pruned files without their record. An entry that
+	// retention has removed has Pruned set, and no writes. Its error ends the call.
 	Visit func(Entry) error
 	// VisitUnsigned makes Visit get the unsigned entries too.
 	VisitUnsigned bool
@@ -53,7 +57,7 @@ type Options struct {
 //
 // The report shows how far the verification came, even with an error. It is nil if nothing could be read.
 // The error is a *check.Error for an entry that fails, a *ledger.CorruptError for missing entries and for bytes
-// that are not in the format, a *Mismatch, or a read error.
+// that are not in the format, a *Mismatch, an *Unproven, or a read error.
 func Verify(ctx context.Context, keys trusted.List, o Options, dirs ...string) (*Report, error) {
 	if len(keys) == 0 {
 		return nil, trusted.ErrEmpty
@@ -91,12 +95,17 @@ func run(ctx context.Context, keys trusted.List, o Options, dirs []string) (*Rep
 	}
 	// A damaged ledger is visited up to its fault, so that part must meet a trust file's demands too.
 	unmet := d.meetsDemands()
+	pruned, unproven := d.provePruned()
+	d.report.Pruned = pruned
+	if o.MoreFiles {
+		unproven = nil
+	}
 	if err == nil {
-		err = cmp.Or(d.reachesCheckpoint(), unmet, d.sameService(), d.committedIsSigned(), d.report.contains(o.Contains))
+		err = cmp.Or(d.reachesCheckpoint(), unmet, d.sameService(), d.committedIsSigned(), unproven, d.tally.knowsViewOf(o.Contains), d.report.contains(o.Contains))
 	}
 	if o.Save != nil {
 		err = d.saveLast(err)
-	} else if o.Visit != nil && ctx.Err() == nil && unmet == nil && !errors.As(err, new(*Mismatch)) {
+	} else if o.Visit != nil && ctx.Err() == nil && unmet == nil && unproven == nil && !errors.As(err, new(*Mismatch)) {
 		visitErr := d.visitRest()
 		err = cmp.Or(err, visitErr)
 	}

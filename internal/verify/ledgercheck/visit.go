@@ -22,8 +22,17 @@ type Entry struct {
 	// Trusted is that of the report.
 	Trusted *string
 
-	tree *merkle.Tree
+	tree  *merkle.Tree
+	tally *tally
 }
+
+// KeptUpTo counts the entries from the first up to an earlier one that retention keeps. Of the entries before a checkpoint,
+// it knows only some. Call it only during the visit.
+func (e Entry) KeptUpTo(seqno synod.SeqNo) (count uint64, known bool) { return e.tally.count(seqno) }
+
+// OfPrunedLedger reports whether retention has removed any of the visited entries. The writes to an application's tables
+// are then incomplete, and give no state.
+func (e Entry) OfPrunedLedger() bool { return e.tally.Entries > 0 }
 
 // RootsKept is the number of earlier entries that RootAt knows. Each takes 64 bytes.
 const RootsKept = 100_000
@@ -108,19 +117,20 @@ func (d *reader) visitChunk(c ledger.Chunk, good synod.SeqNo, meter *progress.Me
 		if err != nil {
 			return inFile(err, c.File)
 		}
+		// A removed entry has the same leaf as a whole one, so the root does not show this change.
+		if e.Pruned && (seqno > c.Pruned || d.tally.kept.has(seqno)) {
+			return changedWhileRead(at, seqno)
+		}
 		tree.Append(e.Leaf())
 		meter.Add(int64(len(e.Raw)))
 		if d.options.Part.has(seqno) && (seqno <= good || d.options.VisitUnsigned) {
-			held = append(held, Entry{Entry: e, Place: at, Signed: seqno <= good, LastSignature: seqno == good, Trusted: d.report.Trusted, tree: tree})
+			held = append(held, Entry{Entry: e, Place: at, Signed: seqno <= good, LastSignature: seqno == good, Trusted: d.report.Trusted, tree: tree, tally: d.tally})
 		}
 		if seqno < d.batches[0].last {
 			continue
 		}
 		if tree.Root() != d.batches[0].root {
-			return &ledger.CorruptError{
-				File: c.File, Offset: at.Offset, SeqNo: seqno, Reason: "the file has changed while it was read",
-				Hint: "copy the files, and verify the copy",
-			}
+			return changedWhileRead(at, seqno)
 		}
 		if err := d.visitBatch(held); err != nil {
 			return err
@@ -129,6 +139,13 @@ func (d *reader) visitChunk(c ledger.Chunk, good synod.SeqNo, meter *progress.Me
 		tree.FlushTo(tree.MaxIndex() - min(tree.MaxIndex(), RootsKept))
 	}
 	return nil
+}
+
+func changedWhileRead(at ledger.Place, seqno synod.SeqNo) error {
+	return &ledger.CorruptError{
+		File: at.File, Offset: at.Offset, SeqNo: seqno, Reason: "the file has changed while it was read",
+		Hint: "copy the files, and verify the copy",
+	}
 }
 
 func (d *reader) visitBatch(entries []Entry) error {

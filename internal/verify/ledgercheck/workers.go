@@ -34,6 +34,7 @@ type job struct {
 	mayEnd   bool          // see coseHistory
 	keyless  bool          // Inspect reads a part that names no service, so no key can vouch
 	seen     Signed        // the ledger up to here
+	record   record        // of retention, up to here
 	service  check.Service // a copy of the last of seen.Services, which later entries change
 
 	done    chan struct{} // closed when the fields below are set

@@ -14,7 +14,10 @@ func LedgerHint(err error) (string, bool) {
 	var bytesError *ledger.CorruptError
 	var entryError *check.Error
 	var mismatch *ledgercheck.Mismatch
+	var unproven *ledgercheck.Unproven
 	switch {
+	case errors.As(err, &unproven):
+		return unproven.Hint, true
 	case errors.As(err, &bytesError):
 		return bytesError.Hint, true
 	case errors.As(err, &entryError):

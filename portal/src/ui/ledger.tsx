@@ -68,7 +68,9 @@ export function Entries({ rows, open }: { rows: Row[]; open: (r: Row) => void })
                   {r.signed === false ? <b className="s-attention">unsigned</b> : r.sig ? 'signature' : bytes(r.size)}
                 </span>
                 <span role="cell" className="tables" title={r.tables.join('\n')}>
-                  {plain(r.tables.map(short).join(', ')) || <span className="muted">no public table</span>}
+                  {plain(r.tables.map(short).join(', ')) || (
+                    <span className="muted">{r.pruned ? 'removed by retention' : 'no public table'}</span>
+                  )}
                   {r.private > 0 && <span className="muted"> + {r.private} encrypted bytes</span>}
                 </span>
               </div>

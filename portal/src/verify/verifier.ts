@@ -130,6 +130,7 @@ export interface Row {
   size: number
   private: number
   sig?: boolean
+  pruned?: boolean // retention has removed it
   signed?: boolean // only in rows from the verifier
   tables: string[]
 }
@@ -146,6 +147,7 @@ export interface LedgerVerdict {
   verified: boolean // a trusted key has signed
   consistent: boolean // no check has failed
   trusted?: string | null // the fingerprint of that key
+  pruned_text?: string // about the entries that retention has removed
   unchecked_text?: string // about signatures that the verifier cannot check
   unsigned_entries?: number // after good; the other numbers leave them out
   chunks: Chunk[] | null

@@ -25,6 +25,7 @@ type row struct {
 	Private   int      `json:"private"`
 	Signature bool     `json:"sig,omitempty"`
 	Signed    bool     `json:"signed"`
+	Pruned    bool     `json:"pruned,omitempty"` // retention has removed it
 	Tables    []string `json:"tables"`
 }
 
@@ -48,6 +49,7 @@ type ledgerVerdict struct {
 	Consistent bool `json:"consistent"` // no check has failed
 	*ledgercheck.Report
 	FloorText     string `json:"floor_text,omitempty"`
+	PrunedText    string `json:"pruned_text,omitempty"`
 	UncheckedText string `json:"unchecked_text,omitempty"`
 	Error         string `json:"error,omitempty"`
 	Hint          string `json:"hint,omitempty"`
@@ -83,6 +85,9 @@ func (l *ledgerFiles) verify(_ js.Value, args []js.Value) any {
 		verdict := ledgerVerdict{Verified: result.Trusted != nil, Consistent: true, Report: result}
 		if result.Floor != nil {
 			verdict.FloorText = result.Floor.Describe()
+		}
+		if result.Pruned != nil {
+			verdict.PrunedText = result.Pruned.Describe()
 		}
 		if !result.Unchecked.IsZero() {
 			verdict.UncheckedText = result.Unchecked.Describe()
@@ -142,7 +147,7 @@ func parseExpected(text string) (synod.TxID, error) {
 }
 
 func rowOf(e ledgercheck.Entry) row {
-	r := row{TxID: e.TxID.String(), SizeBytes: len(e.Raw), Private: len(e.Cipher), Signature: e.IsSignature(), Signed: e.Signed, Tables: []string{}}
+	r := row{TxID: e.TxID.String(), SizeBytes: len(e.Raw), Private: len(e.Cipher), Signature: e.IsSignature(), Signed: e.Signed, Pruned: e.Pruned, Tables: []string{}}
 	if maps, err := kv.DecodeDomain(e.PublicMaps, true); err == nil {
 		for _, m := range maps {
 			r.Tables = append(r.Tables, report.Printable([]byte(m.Name)))
@@ -167,6 +172,9 @@ func (l *ledgerFiles) read(seqno int) (*decodedEntry, error) {
 		return nil, fmt.Errorf("the verification has not returned an entry %d", seqno)
 	}
 	at := l.visited[seqno-1]
+	if at.sizeBytes == 0 {
+		return nil, fmt.Errorf("retention has removed entry %d: the files have only its leaf", seqno)
+	}
 	f, err := os.Open(at.File)
 	if err != nil {
 		return nil, err

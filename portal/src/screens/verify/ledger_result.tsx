@@ -67,6 +67,7 @@ function SignedPart({ v }: { v: LedgerVerdict }) {
       {v.floor_text && (
         <p className={v.floor?.result === 'contained' ? 'prose' : 's-attention'}>{sentence(v.floor_text)}</p>
       )}
+      {v.pruned_text && <p className="prose">{sentence(v.pruned_text)}</p>}
       {v.unchecked_text && <p className="s-attention">{sentence(v.unchecked_text)}</p>}
       {!!v.unsigned_entries && (
         <p className="s-attention">
