@@ -30,6 +30,10 @@ func (r *Replica) oldEntries(s span) ([]*pb.Entry, error) {
 	if err == nil {
 		return entries, nil
 	}
+	r.followPruning()
+	if s.from < r.store.unpruned {
+		return nil, raft.ErrCompacted // pruned since the last tick, which is no damage
+	}
 	r.cfg.Log.Suspect(at)
 	if was := r.damage.Load(); was == nil || was.reason != err.Error() {
 		r.cfg.Logger.LogAttrs(context.Background(), levelFail,
@@ -49,8 +53,13 @@ func (r *Replica) retryDamaged() {
 	}
 	d.tried, r.oldLeaves = r.cfg.Now(), nil
 	r.cfg.Log.Forget()
-	if _, _, err := r.reread(d.span); err != nil {
-		return
+	// Entries that were pruned in the meantime are no longer missed.
+	rest := d.span
+	rest.from = max(rest.from, r.store.unpruned)
+	if rest.from <= rest.to {
+		if _, _, err := r.reread(rest); err != nil {
+			return
+		}
 	}
 	r.damage.Store(nil)
 	r.store.first = r.store.oldest

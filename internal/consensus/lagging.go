@@ -34,7 +34,8 @@ func (r *Replica) helpLagging() {
 		if !p.RecentActive || !r.available(id) {
 			continue
 		}
-		if p.State != tracker.StateSnapshot && !r.isReadReplica(id) {
+		pruned := p.Next < uint64(r.store.unpruned) // the other voters drop the same entries
+		if p.State != tracker.StateSnapshot && !r.isReadReplica(id) && !pruned {
 			to := r.successor(true, func(voter uint64) bool { return voter != id && uint64(r.cfg.Begins(voter)) < p.Next })
 			if to != 0 && r.mayHandOverFor(id) {
 				r.raft.TransferLeader(to)

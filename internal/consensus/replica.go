@@ -557,6 +557,7 @@ func (r *Replica) tick(n int) {
 	r.backedUp.Store(r.receiving() == nil)
 	r.watchStoring()
 	r.publish()
+	r.followPruning()
 	r.retryDamaged()
 	r.helpLagging()
 	r.watchLearners()

@@ -20,12 +20,13 @@ const tailBytes = 2 << 20
 // store implements raft's Storage with the ledger's files, and has the newest entries in
 // memory. The storage goroutine appends. Any goroutine may read.
 type store struct {
-	log    *ledger.Log
-	begin  synod.TxID  // the transaction after which this replica takes part in consensus
-	first  synod.SeqNo // the oldest entry that other nodes can get from here
-	oldest synod.SeqNo // the same, if no file is damaged
-	origin synod.SeqNo // the service's first transaction
-	offer  synod.TxID  // the snapshot that is offered to nodes that need older entries; zero: none
+	log      *ledger.Log
+	begin    synod.TxID  // the transaction after which this replica takes part in consensus
+	first    synod.SeqNo // the oldest entry that other nodes can get from here
+	oldest   synod.SeqNo // the same, if no file is damaged
+	unpruned synod.SeqNo // the first entry after those that retention has dropped
+	origin   synod.SeqNo // the service's first transaction
+	offer    synod.TxID  // the snapshot that is offered to nodes that need older entries; zero: none
 
 	old func(span) ([]*pb.Entry, error) // reads entries from before the tail
 

@@ -13,7 +13,7 @@ import (
 // version.
 const (
 	versionOldest = 1
-	versionNewest = 2
+	versionNewest = 3
 	// versionReadReplicas is the first version whose nodes know read replicas. Its frames are those of
 	// version 1.
 	versionReadReplicas = 2

@@ -148,6 +148,10 @@ func (p *public) start() {
 // entry, it sets the reason in the outcome.
 func (p *public) entries() error {
 	next := p.out.Read + 1
+	if pruned := p.log.PrunedTo(); pruned >= next {
+		return fmt.Errorf("%w: the ledger is pruned up to entry %d, so only a snapshot has the state: add a snapshot of entry %d or later, from a node or a backup",
+			ErrCommitted, pruned, pruned)
+	}
 	if first := p.log.First(); p.log.Last() >= next && first > next {
 		return fmt.Errorf("%w: the ledger lacks the entries %s: add the files that hold them, or a snapshot of entry %d or later",
 			ErrCommitted, p.log.Gaps(next), first-1)

@@ -1,6 +1,12 @@
 package snapshot
 
-import "time"
+import (
+	"errors"
+	"time"
+
+	"synod"
+	"synod/internal/store/ledger"
+)
 
 // idleMin is how long a snapshot is kept after it was read, because clients fetch it in
 // several ranges.
@@ -21,6 +27,9 @@ func (d *Dir) Collect(keep int) (removed []string, err error) {
 	sortBest(found)
 	busy := 0
 	for _, old := range found[min(keep, len(found)):] {
+		if d.isProtected(old.Name) {
+			continue
+		}
 		ok, err := d.removeUnless(busy < busyMax, old.Path)
 		if err != nil {
 			return removed, err
@@ -39,11 +48,52 @@ func (d *Dir) Collect(keep int) (removed []string, err error) {
 	return removed, nil
 }
 
+// Protect names the snapshot that has the only verified copy of the state before pruned ledger files. The Dir never
+// removes it, until another one is named.
+func (d *Dir) Protect(name ledger.SnapshotName) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.protected = name
+}
+
+func (d *Dir) isProtected(name ledger.SnapshotName) bool {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return d.protected == name
+}
+
+// RemoveBefore removes the snapshots of states before a seqno, also if they are being read. It returns the paths of those
+// that remain, because they are read-only or protected.
+func (d *Dir) RemoveBefore(seqno synod.SeqNo) (remain []string, err error) {
+	found, err := d.List()
+	removed := false
+	for _, old := range found {
+		switch {
+		case old.Name.SeqNo >= seqno:
+		case old.ReadOnly || d.isProtected(old.Name):
+			remain = append(remain, old.Path)
+		default:
+			_, failed := d.removeUnless(false, old.Path)
+			removed, err = true, errors.Join(err, failed)
+		}
+	}
+	if !removed || err != nil {
+		return remain, err
+	}
+	if err := d.cfg.FS.SyncDir(d.cfg.Main); err != nil {
+		return remain, ioError("sync", d.cfg.Main, err)
+	}
+	return remain, nil
+}
+
 // removeUnless removes a file. With spare, it keeps a file that is being read; see
 // Dir.open. A process that has a removed file open can still read it.
 func (d *Dir) removeUnless(spare bool, path string) (bool, error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
+	if path == d.path(d.protected.String()) { // it has become protected since the caller looked
+		return false, nil
+	}
 	u := d.use[path]
 	busy := u.open > 0 || d.cfg.Now().Sub(u.last) < idleMin
 	if spare && busy {

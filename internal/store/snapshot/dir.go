@@ -36,8 +36,9 @@ type Config struct {
 type Dir struct {
 	cfg Config
 
-	mu  sync.Mutex
-	use map[string]usage // by path; guarded by mu
+	mu        sync.Mutex
+	use       map[string]usage    // by path; guarded by mu
+	protected ledger.SnapshotName // see Protect; guarded by mu
 }
 
 // A usage records the readers of a file.

@@ -36,13 +36,39 @@ func Load(file io.ReaderAt, size int64, trust Trust, chain *secrets.Chain, store
 	if err != nil {
 		return nil, err
 	}
+	loader := store.Load()
+	l, err := r.load(chain, loader)
+	if err != nil {
+		return nil, err
+	}
+	loader.Finish(l.TxID)
+	return l, nil
+}
+
+// Check makes the checks of Load, and keeps none of the state.
+func Check(file io.ReaderAt, size int64, trust Trust, chain *secrets.Chain) (*Loaded, error) {
+	r, err := open(file, size, trust)
+	if err != nil {
+		return nil, err
+	}
+	return r.load(chain, nowhere{})
+}
+
+// nowhere is a sink that keeps nothing.
+type nowhere struct{}
+
+func (nowhere) Map(string, synod.SeqNo) error        { return nil }
+func (nowhere) Put(_, _ []byte, _ synod.SeqNo) error { return nil }
+
+// load passes the state to a sink, and checks it.
+func (r *reader) load(chain *secrets.Chain, to sink) (_ *Loaded, err error) {
 	var secret *secrets.Secret
 	if chain != nil {
 		if secret, err = chain.At(r.head.SeqNo); err != nil {
 			return nil, err
 		}
 	}
-	w := &watcher{Loader: store.Load()}
+	w := &watcher{to: to}
 	failure := r.maps(secret, w)
 	if r.fault != nil {
 		return nil, r.fault
@@ -59,7 +85,6 @@ func Load(file io.ReaderAt, size int64, trust Trust, chain *secrets.Chain, store
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrInconsistent, err)
 	}
-	w.Finish(l.TxID)
 	return l, nil
 }
 
@@ -135,7 +160,7 @@ func (u *unchanged) ReadAt(p []byte, off int64) (int, error) {
 // A watcher passes a snapshot to a store, and records the values that determine its
 // position in the ledger.
 type watcher struct {
-	*kv.Loader
+	to                    sink
 	mapName               string
 	signature, cose, tree []byte
 	signed, cosed         synod.SeqNo // transactions of the node's and the service's signatures
@@ -143,7 +168,7 @@ type watcher struct {
 
 func (w *watcher) Map(name string, version synod.SeqNo) error {
 	w.mapName = name
-	return w.Loader.Map(name, version)
+	return w.to.Map(name, version)
 }
 
 func (w *watcher) Put(key, value []byte, version synod.SeqNo) error {
@@ -157,7 +182,7 @@ func (w *watcher) Put(key, value []byte, version synod.SeqNo) error {
 			w.tree = bytes.Clone(value)
 		}
 	}
-	return w.Loader.Put(key, value, version)
+	return w.to.Put(key, value, version)
 }
 
 // position returns the ID of the snapshot's signature, and the tree up to it.
