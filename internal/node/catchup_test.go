@@ -108,26 +108,7 @@ func TestGoesOnAfterSnapshot(t *testing.T) {
 // not.
 func goesOnAfterSnapshot(t *testing.T, fetches bool) {
 	s := startNodes(t, 2, func(cfg object) { set(cfg, fetches, "ledger", "fetch_missing_files") })
-	address := s.path("away.address")
-	g := newGate(t, func() (string, error) {
-		b, err := os.ReadFile(address)
-		if err != nil {
-			return "", err
-		}
-		var addresses map[string]string
-		err = json.Unmarshal(b, &addresses)
-		return addresses["node_to_node_interface"], err
-	})
-	away := s.join(func(cfg object) {
-		set(cfg, g.Addr().String(), "network", "node_to_node_interface", "published_address")
-		set(cfg, address, "output_files", "node_to_node_address_file")
-		set(cfg, false, "command", "join", "fetch_recent_snapshot")
-	})
-	s.trust(away)
-	s.voting(3)
-	if away == s.primary() {
-		t.Fatal("the newcomer leads")
-	}
+	away, g := s.joinBehindGate(t)
 	s.put(away, 1, "before")
 	s.shows(away, 1, "before")
 	began := away.Replica().Committed().SeqNo
@@ -209,4 +190,30 @@ func goesOnAfterSnapshot(t *testing.T, fetches bool) {
 	if err != nil || len(chunks) == 0 || filepath.Base(before[0]) != fmt.Sprintf("before_%d", chunks[0].First) {
 		t.Errorf("what it has since: %+v, %v", chunks, err)
 	}
+}
+
+// joinBehindGate adds a third voter that the others reach through a gate.
+func (s *service) joinBehindGate(t *testing.T) (*running, *gate) {
+	t.Helper()
+	address := s.path("away.address")
+	g := newGate(t, func() (string, error) {
+		b, err := os.ReadFile(address)
+		if err != nil {
+			return "", err
+		}
+		var addresses map[string]string
+		err = json.Unmarshal(b, &addresses)
+		return addresses["node_to_node_interface"], err
+	})
+	away := s.join(func(cfg object) {
+		set(cfg, g.Addr().String(), "network", "node_to_node_interface", "published_address")
+		set(cfg, address, "output_files", "node_to_node_address_file")
+		set(cfg, false, "command", "join", "fetch_recent_snapshot")
+	})
+	s.trust(away)
+	s.voting(3)
+	if away == s.primary() {
+		t.Fatal("the newcomer leads")
+	}
+	return away, g
 }

@@ -11,6 +11,7 @@
 //	join         nodes that ask to join, and this node's own request
 //	membership   nodes that take part in consensus, and messages between them
 //	filesync     snapshots and ledger files
+//	retention    the horizon, and the pruning of this node's files
 //	lifecycle    founding, joining, recovering, opening and sealing
 //	nodeapi      the endpoints under /node; nodewire has the types of their responses
 //

@@ -48,7 +48,9 @@ func (n *Node) installHooks() {
 			}
 		})
 	}
-	// Seats outlast a recovery, so the entries of earlier services count.
+	// Seats and retention outlast a recovery, so the entries of earlier services count.
+	n.store.OnCommit(tables.Retention, n.retention.OnVote)
+	n.store.OnCommit(tables.Horizon, n.retention.OnVote)
 	n.store.OnCommit(tables.Seats, func(_ synod.TxID, w kv.MapWrites) { n.roster.ApplySeats(w) })
 }
 

@@ -157,6 +157,7 @@ func (n *Node) Run(ctx context.Context) error {
 	group.Go(func() error { return n.scrubber.Run(ctx) })
 	group.Go(func() error { return n.copier.Run(ctx) })
 	group.Go(func() error { return n.pending.Run(ctx) })
+	group.Go(func() error { return n.retention.Run(ctx) })
 	group.Go(func() error { return n.files.RunSnapshotClock(ctx) })
 	group.Go(func() error { return n.files.CleanChunks(ctx) })
 	group.Go(func() error { return n.history.Run(ctx) })
@@ -209,7 +210,7 @@ func (n *Node) runReplica(ctx, replicaCtx context.Context, done chan<- error) er
 		err := begin(ctx)
 		if err != nil || ctx.Err() != nil {
 			done <- nil
-			return err
+			return n.withOnlyCopy(err)
 		}
 	}
 	// What a snapshot brought is there by now, and no transaction of this node's

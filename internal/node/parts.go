@@ -9,6 +9,7 @@ import (
 	"synod/internal/node/lifecycle"
 	"synod/internal/node/membership"
 	"synod/internal/node/nodeapi"
+	"synod/internal/node/retention"
 )
 
 // parts has the parts of a node. Each gets only what it uses, so this file shows who can reach the
@@ -37,6 +38,7 @@ type parts struct {
 	scrubber    *filesync.Scrubber
 	copier      *filesync.SnapshotCopier
 	pending     *join.PendingNodes
+	retention   *retention.Keeper
 
 	// They serve requests and have no goroutine.
 	api       *nodeapi.API
@@ -85,6 +87,7 @@ func (n *Node) makeParts(in inputs) {
 	n.makeMembershipParts()
 	n.makeSnapshotParts()
 	n.makeFileParts()
+	n.makeRetention()
 	n.makeJoinParts()
 	n.makeRecoveryParts(in.previous)
 	n.makeStartParts(in.genesis)
@@ -221,6 +224,33 @@ func (n *Node) makeFileParts() {
 	})
 }
 
+func (n *Node) makeRetention() {
+	if f := n.initial.File; f != nil && n.ledger.PrunedTo() > 0 {
+		n.snapshots.Protect(f.Name) // newer files may be damaged, and max_snapshots would prefer them
+	}
+	n.retention = retention.NewKeeper(retention.Deps{
+		Config:          n.cfg,
+		Log:             n.log,
+		Self:            n.id.Node,
+		Service:         n.service,
+		Origin:          n.origin,
+		State:           n.life.State,
+		Store:           n.store,
+		Ledger:          n.ledger,
+		Snapshots:       n.snapshots,
+		Secrets:         n.gate.LedgerSecrets(),
+		History:         n.history,
+		Replica:         n.replica,
+		Transact:        n.transact,
+		Roster:          n.roster,
+		Authenticated:   n.gate.Authenticated,
+		Prunes:          n.peers.Links.Prunes,
+		Forget:          n.forgetUpTo,
+		FetchSnapshot:   n.copier.FetchForRetention,
+		RequestSnapshot: n.snapshotter.Request,
+	})
+}
+
 func (n *Node) makeJoinParts() {
 	n.pending = join.NewPendingNodes(join.PendingNodesDeps{
 		Config:   n.cfg,
@@ -241,6 +271,7 @@ func (n *Node) makeJoinParts() {
 		Roster:     n.roster,
 		Locator:    n.locator,
 		SignedAs:   n.host.SignedAs,
+		PrunedTo:   n.ledger.PrunedTo,
 	})
 	n.policyWatch = join.NewPolicyWatch(n.client, join.PolicyWatchDeps{
 		Log:        n.log,
@@ -360,6 +391,7 @@ func (n *Node) makeAPI() {
 		Recovery:     n.recovery,
 		Private:      n.private,
 		Sealer:       n.sealer,
+		Retention:    n.retention.Status,
 		TokenMetrics: n.tokens.refreshes,
 	}
 }

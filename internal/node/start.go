@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"slices"
 	"strconv"
 	"time"
 
@@ -84,9 +85,24 @@ func (n *Node) chooseSnapshot(ctx context.Context, previous *lifecycle.PreviousS
 	case config.CommandJoin:
 		return n.initial.ChooseToJoin(ctx)
 	case config.CommandRecover:
-		return n.initial.ChooseToRecover(ctx, previous.Cert)
+		return n.withOnlyCopy(n.initial.ChooseToRecover(ctx, previous.Cert))
 	}
 	return nil
+}
+
+// withOnlyCopy adds a warning to the error of a recovery from pruned files. Several such errors advise removing a
+// snapshot, which does no harm only if the ledger can be replayed.
+func (n *Node) withOnlyCopy(err error) error {
+	if err == nil || n.cfg.Command.Type != config.CommandRecover {
+		return err
+	}
+	for _, dir := range append([]string{n.cfg.Ledger.Directory}, n.cfg.Ledger.ReadOnlyDirectories...) {
+		chunks, _, _ := ledger.List(dir) // a directory that cannot be read has an error of its own
+		if slices.ContainsFunc(chunks, func(c ledger.Chunk) bool { return c.Pruned != 0 }) {
+			return fmt.Errorf("%w. The ledger has pruned files, so the state is lost without a snapshot: keep a copy of each snapshot that you take away", err)
+		}
+	}
+	return err
 }
 
 // inputs has what the files of the configured command say. A command sets only its own field.

@@ -8,6 +8,7 @@ import (
 	"maps"
 	"net/http"
 	"slices"
+	"sync"
 
 	"synod"
 	"synod/internal/base/ctxtime"
@@ -27,6 +28,8 @@ type SnapshotCopier struct {
 	client *join.Client
 	web    *http.Client
 	due    chan struct{} // buffer of one: the digest of a snapshot was committed
+
+	fetching sync.Mutex // two fetches of one snapshot would write the same file
 }
 
 // SnapshotCopierDeps has what the SnapshotCopier uses of its node. All fields are required.
@@ -91,6 +94,19 @@ func (s *SnapshotCopier) fetch(ctx context.Context, seqno synod.SeqNo) error {
 	if err != nil || (len(have) > 0 && have[0].Name.SeqNo >= seqno) || s.Replica.Role().Leading {
 		return err
 	}
+	return s.fetchSince(ctx, seqno, join.FetchLimit{Bytes: s.Config.Snapshots.BackupFetch.SizeMax, Key: "snapshots.backup_fetch.max_size"})
+}
+
+// FetchForRetention gets the primary's newest snapshot, if it is at least as new as seqno. A node needs one before it
+// prunes its ledger, whether snapshots.backup_fetch is enabled or not.
+func (s *SnapshotCopier) FetchForRetention(ctx context.Context, seqno synod.SeqNo) error {
+	defer s.web.CloseIdleConnections()
+	return s.fetchSince(ctx, seqno, catchUpLimit(&s.Config.Command))
+}
+
+func (s *SnapshotCopier) fetchSince(ctx context.Context, seqno synod.SeqNo, limit join.FetchLimit) error {
+	s.fetching.Lock()
+	defer s.fetching.Unlock()
 	primary, _ := s.Locator.Primary()
 	info, ok := s.Roster.Get(primary)
 	if !ok {
@@ -108,7 +124,7 @@ func (s *SnapshotCopier) fetch(ctx context.Context, seqno synod.SeqNo) error {
 	for _, name := range names {
 		// One less, because since is exclusive on some interfaces.
 		target := fmt.Sprintf("https://%s/node/snapshot?since=%d", info.RPCInterfaces[name].PublishedAddress, seqno-1)
-		file, err := s.client.Fetch(ctx, s.web, target, join.FetchLimit{Bytes: cfg.SizeMax, Key: "snapshots.backup_fetch.max_size"}, func(in *snapshot.Incoming) error { return keepOwn(ctx, s.Service, in) })
+		file, err := s.client.Fetch(ctx, s.web, target, limit, func(in *snapshot.Incoming) error { return keepOwn(ctx, s.Service, in) })
 		if err == nil {
 			s.Log.Info(ctx, "Fetched the primary's snapshot", slog.String("file", file.String()))
 			return nil

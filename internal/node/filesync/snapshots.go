@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"sync/atomic"
 	"time"
 
 	"synod"
@@ -28,6 +29,7 @@ type SnapshotWriter struct {
 	SnapshotWriterDeps
 	due     chan snapshotJob
 	settled *secrets.Secret // the last one whose rekey a majority knows to be committed; belongs to Run
+	writing atomic.Bool
 }
 
 // SnapshotWriterDeps has what the SnapshotWriter uses of its node. All fields are required.
@@ -115,7 +117,9 @@ func (s *SnapshotWriter) Run(ctx context.Context) error {
 			}
 			again = retry.tick()
 		case job := <-s.due:
+			s.writing.Store(true)
 			name, err := s.write(ctx, job)
+			s.writing.Store(false)
 			job.tx.Release()
 			record(err)
 			again = retry.tick()
@@ -127,6 +131,14 @@ func (s *SnapshotWriter) Run(ctx context.Context) error {
 			}
 		}
 	}
+}
+
+// Request makes a snapshot due, unless one is waiting or being written.
+func (s *SnapshotWriter) Request() error {
+	if s.writing.Load() || len(s.due) > 0 {
+		return nil
+	}
+	return s.Transact(func(tx *kv.Tx) error { return triggerSnapshot(tx, s.Self) })
 }
 
 // removeOld removes old snapshots.

@@ -48,6 +48,7 @@ type AdmissionDeps struct {
 	Roster     *core.Roster
 	Locator    *core.Locator
 	SignedAs   func() (issuer, subject string)
+	PrunedTo   func() synod.SeqNo // the ledger's
 }
 
 // NewAdmission returns the handler of join requests.
@@ -91,6 +92,9 @@ func (a *Admission) ServeJoin(c *app.Context) error {
 	if err := checkReadsLedger(c.Tx(), &in); err != nil {
 		return err
 	}
+	if err := checkKnowsHorizon(c.Tx(), &in); err != nil {
+		return err
+	}
 	id := identity.NodeIDOf(cert.PublicKey)
 	info, known, err := tables.GetJSON[tables.NodeInfo](c.Tx(), tables.Nodes, []byte(id))
 	if err != nil {
@@ -112,6 +116,9 @@ func (a *Admission) ServeJoin(c *app.Context) error {
 	}
 	if !a.Replica.Role().Leading {
 		return a.Locator.RedirectToPrimary(c, "/node/join")
+	}
+	if err := a.checkNotPruned(&in); err != nil {
+		return err
 	}
 	return a.admit(c, id, cert, &in)
 }

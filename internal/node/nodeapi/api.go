@@ -64,6 +64,7 @@ type API struct {
 	Recovery     *lifecycle.PublicRecovery
 	Private      *lifecycle.PrivateRecovery
 	Sealer       *lifecycle.Sealer
+	Retention    func() *nodewire.Retention
 	TokenMetrics func(*app.Context) (nodewire.KeyRefreshes, error)
 
 	// AppEndpoints and AppModules identify the JavaScript application, for metrics.

@@ -1,0 +1,101 @@
+package retention
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+
+	"synod"
+	"synod/internal/store/kv"
+	"synod/internal/store/tables"
+)
+
+// A host could leave a vote out of a pruned file. It cannot add one, because the signatures have every leaf. So the
+// number of kept transactions proves that a file is complete, and the primary records it before anything is pruned.
+
+// count is a row of tables.KeptCounts.
+type count struct {
+	upTo synod.SeqNo
+	kept uint64
+}
+
+// counter is how far the primary has counted. Committed transactions never change, so it outlasts a failed attempt.
+type counter struct {
+	count
+	ends []count // at ends of ledger files; they may not be in the table yet
+}
+
+// endsMax is the most rows in one transaction. A first count that is interrupted goes on from the last of them.
+const endsMax = 256
+
+// count returns the number of kept transactions up to target.
+func (m *mover) count(ctx context.Context, target synod.SeqNo) (uint64, error) {
+	c := &m.counter
+	if recorded := m.recordedCount(target); c.upTo < recorded.upTo || c.upTo > target {
+		*c = counter{count: recorded}
+	}
+	for c.upTo < target {
+		if err := m.countFile(ctx, target); err != nil {
+			return 0, err
+		}
+		if len(c.ends) < endsMax {
+			continue
+		}
+		if err := m.Transact(c.put); err != nil {
+			return 0, err
+		}
+		c.ends = nil
+	}
+	return c.kept, nil
+}
+
+// countFile counts to the end of the next ledger file, or to target if that comes first.
+func (m *mover) countFile(ctx context.Context, target synod.SeqNo) error {
+	c := &m.counter
+	to, atEnd := target, false
+	if next := m.Ledger.CommittedChunksFrom(c.upTo+1, 1); len(next) == 1 && next[0].End <= target {
+		to, atEnd = next[0].End, true
+	}
+	kept := c.kept
+	if err := m.History.CountKept(ctx, c.upTo+1, to, func(synod.SeqNo) { kept++ }); err != nil {
+		return err
+	}
+	c.count = count{to, kept}
+	if atEnd {
+		c.ends = append(c.ends, c.count)
+	}
+	return nil
+}
+
+// recordedCount returns the last committed row up to a seqno. Each horizon has one.
+func (k *Keeper) recordedCount(upTo synod.SeqNo) (last count) {
+	tx := k.beginCommitted()
+	defer tx.Release()
+	tx.RangeReverse(tables.KeptCounts, nil, tables.SeqNoKey(upTo+1), func(key, value []byte) bool {
+		seqno, ok := parseKey(key)
+		var kept uint64
+		err := json.Unmarshal(value, &kept)
+		if ok && err == nil {
+			last = count{seqno, kept}
+		}
+		return last.upTo == 0
+	})
+	return last
+}
+
+// put writes the rows for the ends of files that the table lacks.
+func (c *counter) put(tx *kv.Tx) error {
+	var err error
+	for _, end := range c.ends {
+		err = errors.Join(err, putCount(tx, end))
+	}
+	return err
+}
+
+func putCount(tx *kv.Tx, c count) error {
+	key := tables.SeqNoKey(c.upTo)
+	if tx.Has(tables.KeptCounts, key) {
+		return nil
+	}
+	return tables.PutJSON(tx, tables.KeptCounts, key, c.kept)
+}

@@ -1,0 +1,134 @@
+package retention
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"time"
+
+	"synod"
+	"synod/internal/node/core"
+	"synod/internal/store/kv"
+	"synod/internal/store/tables"
+)
+
+// mover moves the horizon while this node is the primary.
+type mover struct {
+	*Keeper
+	retry
+	counter counter
+}
+
+// errOvertaken is the error for a move whose reason has gone while it was prepared.
+var errOvertaken = errors.New("the policy or the primary has changed while the horizon was about to move")
+
+func (m *mover) step(ctx context.Context, now rows) {
+	role := m.Replica.Role()
+	cut, aged := m.targets(now)
+	target := max(cut, aged)
+	switch {
+	case !role.Leading || target <= now.horizon.SeqNo:
+		m.note(ctx, m.Log, &m.moveWaits, nil)
+	case m.due():
+		m.note(ctx, m.Log, &m.moveWaits, m.move(ctx, now, role.View, target, cut > now.horizon.SeqNo))
+	}
+}
+
+// targets returns up to where the vote for one cut, and the period, let transactions go.
+func (m *mover) targets(now rows) (cut, aged synod.SeqNo) {
+	if now.policyAt == 0 {
+		return 0, 0
+	}
+	// Members cannot have meant transactions that did not exist at their vote.
+	cut = min(now.policy.UpTo, now.policyAt-1)
+	if now.policy.PeriodSeconds <= 0 {
+		return cut, 0
+	}
+	tx := m.beginCommitted()
+	defer tx.Release()
+	passed := passedMarks(tx, now.policy.PeriodSeconds, tables.TimeMark{Time: time.Now().Unix(), Running: now.running})
+	if len(passed) == 0 {
+		return cut, 0
+	}
+	return cut, passed[len(passed)-1]
+}
+
+// move records a new horizon. Each move costs a snapshot, and its own transactions age too. So unless members have
+// named the target, an idle service does not move: there must be a transaction that goes.
+func (m *mover) move(ctx context.Context, now rows, view synod.View, target synod.SeqNo, named bool) error {
+	if err := m.checkReleases(m.Roster.Following(), now); err != nil {
+		return err
+	}
+	kept, err := m.count(ctx, target)
+	if err != nil {
+		return fmt.Errorf("the primary cannot count the transactions that stay, up to %d: %w", target, err)
+	}
+	if kept-now.horizon.Kept == uint64(target-now.horizon.SeqNo) && !named {
+		return nil
+	}
+	if err := m.checkFollowers(target); err != nil {
+		return err
+	}
+	signed, err := m.History.SignatureTime(ctx, target)
+	if err != nil {
+		return fmt.Errorf("the primary cannot read the time of transaction %d: %w", target, err)
+	}
+	if err := m.Forget(ctx, target); err != nil {
+		return fmt.Errorf("the state still has data from transactions up to %d: %w", target, err)
+	}
+	record := tables.HorizonRecord{SeqNo: target, Time: signed, Kept: kept}
+	return m.Transact(func(tx *kv.Tx) error { return m.record(ctx, tx, now, view, record) })
+}
+
+// record writes a horizon, and makes a snapshot due. Its reads make the transaction conflict with a vote that comes in between.
+func (m *mover) record(ctx context.Context, tx *kv.Tx, was rows, view synod.View, record tables.HorizonRecord) error {
+	tip := readRows(tx)
+	if tip.horizon.at != was.horizon.at {
+		return nil // the last move is not committed yet
+	}
+	// After an election, the transactions of Forget may have been rolled back.
+	if tip.policyAt != was.policyAt || m.Replica.Role().View != view {
+		return errOvertaken
+	}
+	if err := m.checkReleases(trustedNodes(tx), was); err != nil {
+		return err
+	}
+	m.Log.Info(ctx, "Moving the horizon", slog.Uint64("seqno", uint64(record.SeqNo)))
+	tx.SetFlag(kv.FlagSnapshot)
+	return errors.Join(m.counter.put(tx), putCount(tx, count{record.SeqNo, record.Kept}), tables.PutJSON(tx, tables.Horizon, tables.UnitKey(), record))
+}
+
+func trustedNodes(tx *kv.Tx) (ids []synod.NodeID) {
+	tx.ForEach(tables.Nodes, func(key, _ []byte) bool {
+		info, _ := core.Readable[tables.NodeInfo](tx, tables.Nodes, string(key))
+		if info.Status == tables.NodeTrusted {
+			ids = append(ids, synod.NodeID(key))
+		}
+		return true
+	})
+	return ids
+}
+
+// checkReleases holds back the first move for a node of an earlier release, which would go on serving the old
+// transactions. Afterwards no such node can join, so a node that is down does not hold back later moves.
+func (m *mover) checkReleases(nodes []synod.NodeID, now rows) error {
+	for _, id := range nodes {
+		if now.horizon.at == 0 && id != m.Self && !m.Prunes(id) {
+			return fmt.Errorf("node %s runs an earlier release, or was never reached: replace or remove it", id)
+		}
+	}
+	return nil
+}
+
+// checkFollowers holds back the primary for a node that is reading transactions up to a seqno. On hardware, a node that
+// finds them gone has to be replaced. Nobody waits for a node that is away.
+func (k *Keeper) checkFollowers(upTo synod.SeqNo) error {
+	for name, peer := range k.Replica.Peers().Peers {
+		if peer.Active && peer.Match < upTo {
+			id, _ := k.Roster.ByRaftID(name)
+			return fmt.Errorf("node %s does not have the transactions up to %d yet: wait for it, or remove it", id, upTo)
+		}
+	}
+	return nil
+}

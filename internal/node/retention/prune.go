@@ -1,0 +1,120 @@
+package retention
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"path/filepath"
+	"time"
+
+	"synod/internal/store/ledger"
+)
+
+// files is what the last pass has found in this node's directories.
+type files struct {
+	base   string   // name of the verified snapshot, or ""
+	erased horizon  // the newest horizon of which no copy was found
+	copies []string // what keeps erased below the committed horizon
+}
+
+const (
+	// copiesMax is the most copies that the status names.
+	copiesMax = 10
+	// A disk can damage the base, and an operator can put old files back, so passes repeat. The pause between two is
+	// restFactor times as long as the last one took, at least files_cleanup.interval and at most restMax.
+	restFactor = 100
+	restMax    = 24 * time.Hour
+)
+
+// pruner makes this node's files follow the committed horizon.
+type pruner struct {
+	*Keeper
+	retry
+	seen horizon // by the last pass
+
+	reported     ledger.SnapshotName // in the last warning
+	requested    time.Time           // see requestIfNeeded
+	requestPause time.Duration
+}
+
+func (p *pruner) step(ctx context.Context, now rows) {
+	if now.horizon != p.seen {
+		p.seen, p.retry = now.horizon, retry{}
+	}
+	if now.horizon.at == 0 || !p.due() {
+		return
+	}
+	began := time.Now()
+	err := p.pass(ctx, now.horizon)
+	took := time.Since(began)
+	p.note(ctx, p.Log, &p.pruneWaits, err)
+	if err == nil {
+		p.next = time.Now().Add(max(min(restFactor*took, restMax), p.Config.FilesCleanup.Interval))
+	}
+	// A copy that only an operator can remove fails each pass, and each pass reads the whole snapshot.
+	if err != nil && p.pause == retryPauseMax {
+		p.next = p.next.Add(min(restFactor*took, requestPauseMax))
+	}
+}
+
+// errCopies is the result of a pass that has left files.
+var errCopies = errors.New("files that this node may not remove still have old transactions or deleted rows: remove them, after you have checked that they are not needed")
+
+// pass verifies the base, and then removes all that is below a horizon.
+func (p *pruner) pass(ctx context.Context, h horizon) error {
+	found := *p.files.Load()
+	defer func() { p.files.Store(&found) }()
+	base, err := p.findBase(ctx, h)
+	if err != nil {
+		// Whole files that an operator puts back may now be the only way to the state, so nothing is removed.
+		found.base = ""
+		return err
+	}
+	found.base = base.String()
+	if err := p.checkFollowers(h.SeqNo); err != nil {
+		return err
+	}
+	pruneErr := p.Ledger.Prune(ctx, h.SeqNo)
+	copies, err := p.sweep(h)
+	found.copies = baseNames(copies[:min(len(copies), copiesMax)])
+	if pruneErr == nil && err == nil && len(copies) == 0 {
+		if found.erased != h {
+			p.Log.Info(ctx, "Pruned the ledger", slog.Uint64("seqno", uint64(h.SeqNo)), slog.String("snapshot", found.base))
+		}
+		found.erased = h
+		return nil
+	}
+	found.erased = p.stillErased(found.erased)
+	if err := errors.Join(pruneErr, err); err != nil {
+		return fmt.Errorf("prune the ledger up to %d: %w", h.SeqNo, err)
+	}
+	return errCopies
+}
+
+// sweep removes the snapshots and the stray ledger files that have what is below a horizon. It returns those that remain.
+func (p *pruner) sweep(h horizon) ([]string, error) {
+	snapshots, snapshotErr := p.Snapshots.RemoveBefore(h.at)
+	chunks, err := p.Ledger.Sweep(h.SeqNo)
+	return append(snapshots, chunks...), errors.Join(snapshotErr, err)
+}
+
+// stillErased returns an earlier horizon if the copies that were found do not reach below it, and otherwise none.
+func (p *pruner) stillErased(h horizon) horizon {
+	if h.at == 0 {
+		return h
+	}
+	copies, err := p.sweep(h)
+	if err != nil || len(copies) > 0 {
+		return horizon{}
+	}
+	return h
+}
+
+// baseNames returns each file's name with that of its directory. The status is public, and the host's paths are not.
+func baseNames(paths []string) (names []string) {
+	for _, path := range paths {
+		names = append(names, filepath.Join(filepath.Base(filepath.Dir(path)), filepath.Base(path)))
+	}
+	return names
+}
