@@ -84,7 +84,7 @@ type Entry struct {
 	// Pruned marks a stub, which NewScannerByName yields for a dropped entry. A stub has only TxID and Leaf. Its leaf is
 	// that in the next signature's tree. Its view is that of the entry before it, and nothing authenticates it.
 	Pruned   bool
-	stubLeaf [32]byte
+	StubLeaf [32]byte // what Leaf returns for a stub
 }
 
 // PutHeader writes the header of an entry with size bytes after the header
@@ -255,7 +255,7 @@ func (e *Entry) Digests() (writeSet, leaf [32]byte) {
 
 func (e *Entry) leaf(digest [32]byte) [32]byte {
 	if e.Pruned {
-		return e.stubLeaf
+		return e.StubLeaf
 	}
 	var b [96]byte
 	leaf := append(b[:0], digest[:]...)

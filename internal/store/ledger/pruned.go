@@ -232,7 +232,7 @@ func (s *Scanner) nextStub(e *Entry) (*Entry, error) {
 	if err != nil {
 		return nil, err
 	}
-	*e = Entry{TxID: synod.TxID{View: s.view, SeqNo: s.next}, Pruned: true, stubLeaf: leaf, Raw: e.Raw[:0]}
+	*e = Entry{TxID: synod.TxID{View: s.view, SeqNo: s.next}, Pruned: true, StubLeaf: leaf, Raw: e.Raw[:0]}
 	s.next++
 	return e, nil
 }

@@ -4,12 +4,15 @@ import (
 	"bytes"
 	"context"
 	"encoding/binary"
+	"errors"
 	"os"
 	"path/filepath"
 	"slices"
 
 	"synod"
+	"synod/internal/store/kv"
 	"synod/internal/store/ledger"
+	"synod/internal/store/tables"
 )
 
 // Prune replaces the committed files of a directory with those that a node has after it has pruned up to upTo. No
@@ -78,4 +81,32 @@ func Forge(file []byte, name ledger.Name, entries []*ledger.Entry) []byte {
 		forged = append(forged, e.Raw...)
 	}
 	return binary.LittleEndian.AppendUint32(append(forged, table...), uint32(len(entries)))
+}
+
+// StateAt returns a committed state with the rows that a primary records when it moves the horizon over a directory.
+func StateAt(dir string, horizon synod.SeqNo) (*kv.Store, error) {
+	store := kv.New()
+	tx := store.Begin()
+	defer tx.Release()
+	var kept uint64
+	err := ledger.Walk(dir, ledger.WalkOptions{Pruned: true}, func(at ledger.Place, e *ledger.Entry) error {
+		seqno := e.TxID.SeqNo
+		if seqno > horizon {
+			return nil
+		}
+		if e.Kept() {
+			kept++
+		}
+		if name, _ := ledger.ParseName(filepath.Base(at.File)); seqno != name.End && seqno != horizon {
+			return nil
+		}
+		return tables.PutJSON(tx, tables.KeptCounts, tables.SeqNoKey(seqno), kept)
+	})
+	err = errors.Join(err, tables.PutJSON(tx, tables.Horizon, tables.UnitKey(), tables.HorizonRecord{SeqNo: horizon, Kept: kept}))
+	if err != nil {
+		return nil, err
+	}
+	err = store.Commit(tx.WriteSet(), synod.TxID{View: 1, SeqNo: 1})
+	store.Compact(1)
+	return store, err
 }
