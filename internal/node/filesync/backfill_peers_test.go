@@ -383,7 +383,7 @@ func TestBackfillSaysWhenNoNodeHasTheFile(t *testing.T) {
 	for other, wantLost := range map[string]bool{"b": true, "not an address": false} {
 		b := newcomer(t, io.Discard, files[2:3])
 		b.nodes = func() []peerAddress { return []peerAddress{{"b", other}, {"a", "a"}} }
-		b.after(begun.seqno, begun.root)
+		b.hasBegun.Store(true)
 		synctest.Test(t, func(t *testing.T) {
 			ctx, cancel := context.WithTimeout(t.Context(), backfillPauseMax)
 			defer cancel()

@@ -69,7 +69,7 @@ func TestPruneAndSweepSurviveACrashAtAnyStep(t *testing.T) {
 	for step := 1; step <= steps; step++ {
 		for seed := range 16 {
 			disk, l := begin()
-			disk.CrashAt(step)
+			disk.CrashAt(before + step)
 			_ = erase(l)
 			if !disk.Crashed() {
 				t.Fatalf("no crash at step %d", step)
