@@ -13,6 +13,7 @@ import (
 	"synod/internal/store/kv"
 	"synod/internal/store/ledger"
 	"synod/internal/store/tables"
+	"synod/internal/store/wholefile"
 )
 
 // Prune replaces the committed files of a directory with those that a node has after it has pruned up to upTo. No
@@ -35,7 +36,7 @@ func Prune(dir string, upTo synod.SeqNo) error {
 		if err := ledger.WritePruned(context.Background(), &pruned, bytes.NewReader(old), c.SizeBytes, c.Name(), upTo); err != nil {
 			return err
 		}
-		if err := os.WriteFile(filepath.Join(dir, name.String()), pruned.Bytes(), 0o600); err != nil {
+		if err := wholefile.Write(filepath.Join(dir, name.String()), pruned.Bytes(), 0o600); err != nil {
 			return err
 		}
 		if err := os.Remove(c.File); err != nil {
