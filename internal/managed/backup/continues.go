@@ -18,9 +18,18 @@ import (
 var (
 	// ErrCut means that the nodes have other files than a backup.
 	ErrCut = errors.New("the nodes' ledger does not continue the previous backup")
+	// ErrPruned means that the nodes no longer have the entries with which a backup could be compared. It is an ErrCut.
+	ErrPruned error = prunedError{}
 	// ErrBehind means that the ledger was cut, or that a node lags. Its next file shows which.
 	ErrBehind = errors.New("the nodes' committed ledger files end before the previous backup")
 )
+
+type prunedError struct{}
+
+func (prunedError) Error() string {
+	return "the nodes have pruned the last ledger file of the previous backup"
+}
+func (prunedError) Is(target error) bool { return target == ErrCut } //nolint:errorlint // the very one
 
 // ContinuesIn returns ErrCut or ErrBehind, unless a source has the backup's last ledger file. service is the certificate
 // of the source. If it is the backup's, a source with only later files passes too: its nodes have joined from a snapshot.
@@ -46,6 +55,9 @@ func (m *Manifest) ContinuesIn(ctx context.Context, st Store, src Source, servic
 		if !ok || n.Start > m.Last {
 			continue
 		}
+		if m.Open != 0 && n.End >= m.Last && n.Pruned > 0 {
+			return ErrPruned
+		}
 		if m.Open != 0 && n.End >= m.Last {
 			pieces := m.pieces()
 			return pieces[len(pieces)-1].compareWithPart(ctx, f)
@@ -55,6 +67,9 @@ func (m *Manifest) ContinuesIn(ctx context.Context, st Store, src Source, servic
 			return err
 		}
 		i := slices.IndexFunc(own, func(o File) bool { return path.Base(o.Path) == f.Name && o.SizeBytes == f.SizeBytes })
+		if i < 0 && n.Pruned > 0 {
+			return ErrPruned
+		}
 		if i < 0 {
 			return ErrCut
 		}

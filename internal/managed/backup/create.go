@@ -53,9 +53,23 @@ func Create(ctx context.Context, st Store, name string, src Source, about About,
 	}
 	m, shared := c.Manifest, *c.Manifest
 	m.Name, m.CreatedAt, m.Service = name, about.Now.UTC(), "" // write sets the certificate, which is the caller's own
-	if c.AddedBytes, err = m.extend(ctx, st, src, About{}); err != nil {
+	if m.Last > 0 && about.Horizon > m.Erased.SeqNo {
+		c.AddedBytes, err = m.replacePruned(ctx, st, src, scratch)
+	}
+	if err != nil {
 		return nil, err
 	}
+	if m.Pruned > shared.Pruned {
+		c.Locked = Locked{} // it does not cover the new files among the earlier ones
+	}
+	if m.Pruned > shared.Pruned && c.Checkpoint != nil && c.Checkpoint.After.SeqNo < m.Pruned {
+		c.Progress = Progress{} // only a count from the first entry on can prove a pruned file
+	}
+	added, err := m.extend(ctx, st, src, About{Erased: about.Erased})
+	if err != nil {
+		return nil, err
+	}
+	c.AddedBytes += added
 	if m.Last < about.Through {
 		return nil, fmt.Errorf("the nodes that respond have complete ledger files only up to entry %d, but %d is committed: back up again", m.Last, about.Through)
 	}
@@ -68,7 +82,7 @@ func Create(ctx context.Context, st Store, name string, src Source, about About,
 	} else {
 		c.Stamps = "" // a file has changed since inspect: the next backup reads all
 	}
-	copyBytes := m.SizeBytes() - shared.SizeBytes()
+	copyBytes := max(m.SizeBytes()-shared.SizeBytes(), c.AddedBytes) // a pruned backup may be smaller than its base
 	err = inScratch(scratch, func(dir string) error {
 		return outlast(ctx, copyBytes, func() error { return c.verify(ctx, st, dir, about, copyBytes) })
 	})
@@ -188,7 +202,10 @@ func (m *Manifest) stamps(objects []Object) string {
 	snapshot, _ := m.snapshot()
 	h := sha256.New()
 	for _, o := range objects {
-		if n, ok := committedChunk(path.Base(o.Key)); ok && n.End <= m.Last || o.Key == m.key(snapshot.Path) {
+		n, isChunk := committedChunk(path.Base(o.Key))
+		// Other backups of the series may have the same entries in files that are pruned more, or less.
+		isOwn := isChunk && n.End <= m.Last && n.Pruned <= m.Pruned && isErased(n, m.Erased.SeqNo)
+		if isOwn || o.Key == m.key(snapshot.Path) {
 			h.Write(fmt.Appendf(nil, "%q %q\n", o.Key, o.Stamp))
 		}
 	}
@@ -216,6 +233,9 @@ func (c *Created) verify(ctx context.Context, st Store, dir string, about About,
 	done := c.Progress // a further attempt must find that of the base
 	files, o := done.resume(files, about, copyBytes)
 	c.Check, err = m.verifyIn(ctx, st, dir, files, &done, o)
+	if errors.Is(err, errSnapshot) && m.Pruned > 0 {
+		return fmt.Errorf("the ledger is pruned up to entry %d, so a restore needs a snapshot: %w", m.Pruned, err)
+	}
 	if errors.Is(err, errSnapshot) {
 		// A node's bad snapshot must not prevent the backup of its ledger, which has all data.
 		c.BadSnapshot = reasonOf(m.Name, err)
@@ -224,6 +244,10 @@ func (c *Created) verify(ctx context.Context, st Store, dir string, about About,
 	}
 	if err != nil {
 		return err
+	}
+	snapshot, _ := m.snapshot()
+	if m.Pruned > 0 && done.Snapshot != snapshot && !o.opaqueSnapshots {
+		return fmt.Errorf("the ledger is pruned up to entry %d, and does not record %s, which a restore needs: back up again while the network serves", m.Pruned, snapshot.Path)
 	}
 	c.Progress = done
 	m.NoRecoveryShares = c.Check.noRecoveryShares()

@@ -7,7 +7,9 @@ import (
 	"os"
 	"path/filepath"
 
+	"synod"
 	"synod/internal/base/progress"
+	snapshots "synod/internal/store/snapshot"
 	"synod/internal/store/takeover"
 )
 
@@ -19,7 +21,7 @@ const inspectMax = 64 << 20
 // one of the newest is missing, is not in the format, or differs from its signatures. A recovery would end
 // there, and drop all later entries. A last entry that a crash has cut off is no damage. Nor is a
 // missing directory, because a node may end before it makes one. A link to nothing may be a disk that is
-// not mounted.
+// not mounted. A pruned ledger without the snapshot that it needs is damaged too.
 func Damaged(ctx context.Context, dir string) bool { return damagedWithin(ctx, dir, inspectMax) }
 
 func damagedWithin(ctx context.Context, dir string, left int64) bool {
@@ -32,6 +34,10 @@ func damagedWithin(ctx context.Context, dir string, left int64) bool {
 	meter := progress.Begin(ctx, "looking for damage", 0)
 	// Without the snapshots of the same node beside the ledger, no file is known to be before one.
 	snapshot, _ := takeover.NewestSnapshot(filepath.Join(filepath.Dir(dir), "snapshots"))
+	needed, err := despiteShortage(func(dir string) (synod.SeqNo, error) { return snapshots.NeededIn(dir) }, dir)
+	if err != nil || snapshot.SeqNo < needed {
+		return true
+	}
 	gapless := First(dir)
 	for _, n := range newestFirst(dir) {
 		if left > 0 && n.Start < gapless {

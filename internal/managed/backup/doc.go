@@ -14,6 +14,7 @@
 //	_shared/bases/<network>
 //	_shared/claims/<series>.<backup>
 //	_shared/<series>/ledger/ledger_<first>-<last>.committed
+//	_shared/<series>/ledger/ledger_<first>-<last>.pruned_<entry>
 //	_shared/<series>/snapshots/snapshot_<seqno>_<evidence>.committed
 //	_shared/<series>/lists/<sha256>.json
 //	_shared/<series>/unshared
@@ -31,6 +32,7 @@
 //   - At most one file of a node at a time is on this machine's disk, and it disappears with the
 //     process.
 //   - The ledger files of a backup begin with the first entry and have no gaps.
+//   - A backup with a pruned file has a verified snapshot from which the rest can be replayed: see pruned.go.
 //   - Stores are not trusted, because an attacker who can change the files can also change
 //     the manifest. So [Fetch] and [Verify] check each file against the manifest, and then
 //     verify the ledger with package ledgercheck, and the snapshot against the ledger. The trusted
@@ -43,7 +45,7 @@
 //
 // Reading order: store.go, dir.go, s3.go, s3retry.go, s3body.go, presign.go, presign_read.go, open.go (the stores);
 // source.go, nodes.go, nodes_list.go, nodes_prefix.go (the nodes' files); manifest.go, lists.go, write.go, pieces.go,
-// pieces_join.go, resume.go, create.go,
+// pieces_join.go, resume.go, create.go, pruned.go, pruned_check.go, erased.go,
 // continues.go, series.go, lock.go, read.go, download.go, tar.go (the backups); verify.go, verify_snapshot.go, check.go
 // (their verification); mark.go, catalog.go, scrub.go (their damage);
 // tip.go, damaged.go (the ledger to recover from).

@@ -11,7 +11,7 @@ import (
 	"synod/internal/store/ledger"
 )
 
-// Excerpt yields some entries of a ledger file, without a copy of the file. It compares no digest, so it is only for
+// Excerpt yields some entries of a ledger file, without a copy of the file, and without those that are pruned. It compares no digest, so it is only for
 // what is shown as unverified. An error ends it.
 func (f *SourceFile) Excerpt(ctx context.Context, x ledger.Excerpt) iter.Seq2[ledger.Placed, error] {
 	if f.excerpt != nil {
@@ -31,7 +31,7 @@ func (f *SourceFile) Excerpt(ctx context.Context, x ledger.Excerpt) iter.Seq2[le
 			return
 		}
 		name, _ := ledger.ParseName(f.Name)
-		x.Read(file, info.Size(), name.Start)(yield)
+		x.ReadByName(file, info.Size(), name)(yield)
 	}
 }
 

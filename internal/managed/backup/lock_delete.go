@@ -78,10 +78,10 @@ func checkUnlocked(ctx context.Context, st Store, name string, objects []Object,
 	return nil
 }
 
-// deleteUnlocked deletes snapshots that no backup needs any more. It leaves locked ones for a later call.
-func deleteUnlocked(ctx context.Context, st Store, snapshots []Object) error {
+// deleteUnlocked deletes files that no backup needs any more. It leaves locked ones for a later call.
+func deleteUnlocked(ctx context.Context, st Store, files []Object) error {
 	var unlocked []Object
-	for _, o := range snapshots {
+	for _, o := range files {
 		r, err := retentionOf(ctx, st, o.Key)
 		if err != nil {
 			return err

@@ -22,12 +22,15 @@ const (
 	manifestLimit = 64 << 20 // bytes; about 400,000 files
 	ledgerDir     = "ledger"
 	snapshotDir   = "snapshots"
-	formatVersion = 2
+	// wholeFormat is that of a backup without pruned files, which releases from 0.3.0 on read. They refuse prunedFormat.
+	wholeFormat   = 2
+	prunedFormat  = 3
+	formatVersion = prunedFormat
 )
 
 // Manifest describes a backup and lists its files.
 type Manifest struct {
-	Format     int         `json:"format"` // 1 or 2
+	Format     int         `json:"format"` // 1 to 3
 	Name       string      `json:"name"`
 	Network    string      `json:"network"`
 	CreatedAt  time.Time   `json:"created_at"`
@@ -61,6 +64,12 @@ type Manifest struct {
 	// pieces of it. Releases up to 0.5.0 ignore this and Replaced, and take the pieces for whole files.
 	Open     synod.SeqNo `json:"open,omitempty"`
 	Replaced []Replaced  `json:"replaced,omitempty"`
+
+	// Only format 3 has the following. See pruned.go.
+
+	// Pruned is the highest entry up to which a ledger file is pruned. The snapshot is not before it.
+	Pruned synod.SeqNo `json:"pruned,omitempty"`
+	Erased Erased      `json:"erased,omitzero"`
 }
 
 // NewestFirst orders the backups of one network by when their manifests were written.
@@ -163,7 +172,7 @@ func parseManifest(b []byte, name string) (*Manifest, error) {
 	if m.Last != last {
 		return nil, fmt.Errorf("its manifest names entry %d as the last, but its ledger files end at %d", m.Last, last)
 	}
-	err = m.checkPieces()
+	err = cmp.Or(m.checkPieces(), m.checkPruned(m.Files))
 	if err != nil {
 		return nil, err
 	}

@@ -87,8 +87,17 @@ func NewNodes(o NodesOptions) (*Nodes, error) {
 // Close closes idle connections.
 func (s *Nodes) Close() { s.web.CloseIdleConnections() }
 
-// errAbsent means that a node does not have a file.
-var errAbsent = errors.New("file not found")
+// errAbsent means that a node does not have a file. It is an ErrChanged: the node may have pruned it.
+var errAbsent error = absentError{}
+
+type absentError struct{}
+
+func (absentError) Error() string        { return "file not found" }
+func (absentError) Is(target error) bool { return target == ErrChanged } //nolint:errorlint // the very one
+
+func isAbsent(resp *http.Response) bool {
+	return resp.StatusCode == http.StatusNotFound || resp.StatusCode == http.StatusGone
+}
 
 // ErrNoNode means that no running node of a network is known.
 var ErrNoNode = errors.New("no node of the network responds")
@@ -181,7 +190,7 @@ func (s *Nodes) file(base, name string, size int64) SourceFile {
 	}
 	f.excerpt = func(ctx context.Context, x ledger.Excerpt) iter.Seq2[ledger.Placed, error] {
 		n, _ := ledger.ParseName(name)
-		return x.Read(remoteFile{ctx, s, base + name, size}, size, n.Start)
+		return x.ReadByName(remoteFile{ctx, s, base + name, size}, size, n)
 	}
 	return f
 }
@@ -257,7 +266,7 @@ func (t *transfer) from(ctx context.Context, address string) error {
 			header.Set("Range", fmt.Sprintf("bytes=%d-", at))
 		}
 		resp, err := t.nodes.get(ctx, http.MethodGet, address, t.path, header)
-		if err == nil && resp.StatusCode == http.StatusNotFound {
+		if err == nil && isAbsent(resp) {
 			return nil, errors.Join(errAbsent, resp.Body.Close())
 		}
 		return resp, err

@@ -27,6 +27,13 @@ type known struct {
 // list a file that they have lost. A backup must not use it.
 func (s *Nodes) Polled() Source { return polled{s} }
 
+// Relist makes the next list of a polled source a complete one. Call it when the nodes have pruned files.
+func (s *Nodes) Relist() {
+	s.known.mu.Lock()
+	defer s.known.mu.Unlock()
+	s.known.listedAt = time.Time{}
+}
+
 type polled struct{ *Nodes }
 
 // Ledger implements Source.

@@ -141,7 +141,7 @@ func (s *Nodes) prefixOf(ctx context.Context, address string, name ledger.Prefix
 		return nil, err
 	}
 	defer head.Body.Close() //nolint:errcheck // it is empty
-	if head.StatusCode == http.StatusNotFound {
+	if isAbsent(head) {
 		return nil, nil //nolint:nilnil // there is none
 	}
 	if head.StatusCode != http.StatusOK || head.ContentLength <= 0 || head.ContentLength > nodeChunkMax {

@@ -56,7 +56,7 @@ func (c *copier) mayHaveMore() bool { return c.totalBytes >= largeCopyBytes && !
 // alreadyHas reports whether an earlier attempt has stored a file of the nodes, and returns its SHA-256 in hex. It asks
 // a node for the digest, so the file need not be fetched again. After any error, the copy goes the ordinary way.
 func (c *copier) alreadyHas(ctx context.Context, key string, file item, moved io.Writer) (sum string, has bool) {
-	if !c.mayHaveMore() || file.digest == nil {
+	if !c.mayHaveMore() || file.digest == nil || file.check != nil {
 		return "", false
 	}
 	sum, err := file.digest(ctx)

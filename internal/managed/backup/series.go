@@ -22,7 +22,8 @@ import (
 //     and the claim last.
 //   - A backup joins a series only if, after its claim, it finds the manifest of the previous one. So
 //     Delete sees either claim, and nobody joins a series without claims.
-//   - Ledger files and lists go only with the whole series, when it has no other claim.
+//   - Ledger files and lists go with the whole series, when it has no other claim. Only those that pruned files have
+//     replaced in all other backups go earlier: see erased.go.
 //   - A snapshot goes if each other claim has a manifest, and none of these names it.
 
 const (
@@ -193,6 +194,9 @@ func (c claim) release(ctx context.Context, st Store) error {
 	}
 	if len(others) > 0 {
 		if err := dropUnused(ctx, st, snapshots, others); err != nil {
+			return err
+		}
+		if err := dropOutdated(ctx, st, others); err != nil {
 			return err
 		}
 		if err := st.Delete(ctx, c.key()); err != nil {

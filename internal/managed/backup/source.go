@@ -132,7 +132,7 @@ func (j joined) Snapshot(ctx context.Context) (*SourceFile, error) {
 }
 
 // mergeLedgers sorts ledger files by their first entry, and keeps one file for each first entry: a
-// committed file if there is one, else the first of the list.
+// committed file if there is one, the most pruned of these, and else the first of the list.
 func mergeLedgers(files []SourceFile) []SourceFile {
 	nameOf := func(f SourceFile) ledger.Name {
 		n, _ := ledger.ParseName(f.Name)
@@ -146,7 +146,7 @@ func mergeLedgers(files []SourceFile) []SourceFile {
 			}
 			return 1
 		}
-		return cmp.Compare(x.Start, y.Start)
+		return cmp.Or(cmp.Compare(x.Start, y.Start), cmp.Compare(y.Pruned, x.Pruned))
 	})
 	return slices.CompactFunc(files, func(a, b SourceFile) bool { return nameOf(a).Start == nameOf(b).Start })
 }

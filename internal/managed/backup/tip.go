@@ -56,7 +56,7 @@ func FurthestTip(tips []synod.TxID, damaged []bool) (best int, keep []bool) {
 func Tip(ctx context.Context, dir string) (tip synod.TxID) {
 	meter := progress.Begin(ctx, "finding the last signature", 0)
 	for _, n := range newestFirst(dir) {
-		eachEntry(filepath.Join(dir, n.String()), n.Start, meter, func(e *ledger.Entry) {
+		eachEntry(filepath.Join(dir, n.String()), n, meter, func(e *ledger.Entry) {
 			if e.IsSignature() {
 				tip = e.TxID
 			}
@@ -116,7 +116,7 @@ func newestFirst(dir string) []ledger.Name {
 func OpenService(ctx context.Context, dir string) (certificate string) {
 	meter := progress.Begin(ctx, "finding the service", 0)
 	for _, n := range newestFirst(dir) {
-		eachEntry(filepath.Join(dir, n.String()), n.Start, meter, func(e *ledger.Entry) {
+		eachEntry(filepath.Join(dir, n.String()), n, meter, func(e *ledger.Entry) {
 			if !bytes.Contains(e.PublicMaps, []byte(tables.Service)) {
 				return
 			}
@@ -135,7 +135,7 @@ func OpenService(ctx context.Context, dir string) (certificate string) {
 }
 
 // eachEntry calls do for the entries of a ledger file that can be read.
-func eachEntry(file string, start synod.SeqNo, meter *progress.Meter, do func(*ledger.Entry)) {
+func eachEntry(file string, name ledger.Name, meter *progress.Meter, do func(*ledger.Entry)) {
 	f, err := despiteShortage(os.Open, file)
 	if err != nil {
 		return
@@ -145,7 +145,7 @@ func eachEntry(file string, start synod.SeqNo, meter *progress.Meter, do func(*l
 	if err != nil {
 		return
 	}
-	s, err := ledger.NewScanner(meter.ReaderAt(f), info.Size(), start)
+	s, err := ledger.NewScannerByName(meter.ReaderAt(f), info.Size(), name)
 	if err != nil {
 		return
 	}

@@ -74,6 +74,10 @@ func damageError(name string, cause error) error {
 // verifyIn copies files to dir, which beginDownload has prepared, and verifies the backup. files has the ledger
 // files from the checkpoint of done on. After a success, done includes them.
 func (m *Manifest) verifyIn(ctx context.Context, st Store, dir string, files []File, done *Progress, o Options) (*Check, error) {
+	err := m.checkPruned(files)
+	if err != nil {
+		return nil, damageError(m.Name, err)
+	}
 	report, err := m.verifyLedger(ctx, st, dir, files, done.Checkpoint, o)
 	if err != nil {
 		return nil, err

@@ -40,6 +40,9 @@ type About struct {
 	// Committed is a committed signature, or 0. Append copies the entries up to it even if their file is not complete,
 	// provided that the source can send them.
 	Committed synod.SeqNo
+	// Horizon is that of the service, or 0. Erased is how far the source has erased its files, as known before they are listed.
+	Horizon synod.SeqNo
+	Erased  Erased
 	// Opening tells Append that the service has never been open, so that its ledger has no recovery shares.
 	Opening bool
 	// Recovering tells Append that Service is not open yet, and so has signed none of the files.
@@ -73,6 +76,9 @@ func Append(ctx context.Context, st Store, name string, src Source, about About)
 	}
 	before := *m
 	m.forgetPieces(about.Now)
+	if m.Last > 0 {
+		about.Erased = Erased{} // it keeps the files that it has
+	}
 	_, err = m.extend(ctx, st, src, about)
 	// The entry that has opened the service may be in a file that is not complete yet.
 	hasOpening := about.Through > 0 && m.Last >= about.Through
@@ -102,7 +108,10 @@ func (m *Manifest) write(ctx context.Context, st Store, about About) error {
 		// next is too low if the store has failed to send other manifests. Retention would then delete this backup first.
 		m.Number = max(m.Number, next)
 	}
-	m.Format, m.UpdatedAt, m.Scheduled, m.LedgerType = formatVersion, about.Now.UTC(), about.Scheduled, about.LedgerType
+	m.Format, m.UpdatedAt, m.Scheduled, m.LedgerType = wholeFormat, about.Now.UTC(), about.Scheduled, about.LedgerType
+	if m.Pruned > 0 {
+		m.Format = prunedFormat
+	}
 	m.AfterReboot = about.AfterReboot
 	m.Network, m.Service, m.Region, m.Release, m.Continuous = about.Network, about.Service, about.Region, about.Release, about.Continuous
 	b, err := json.MarshalIndent(m, "", "  ")
@@ -115,7 +124,8 @@ func (m *Manifest) write(ctx context.Context, st Store, about About) error {
 // extend stores the new files of a source, and adds them to m, but not to the manifest in the store. It
 // returns the size of those that it had to send, in bytes. After an error, m is unusable.
 func (m *Manifest) extend(ctx context.Context, st Store, src Source, about About) (added int64, err error) {
-	news, err := m.plan(ctx, src, about)
+	erased := m.Erased
+	news, err := m.plan(ctx, st, src, about)
 	if err != nil || len(news) == 0 {
 		return 0, err
 	}
@@ -130,6 +140,10 @@ func (m *Manifest) extend(ctx context.Context, st Store, src Source, about About
 	known := len(chunks)
 	for _, f := range news {
 		sum, err := c.put(ctx, m.key(f.path), f)
+		if errors.Is(err, errSnapshot) && at >= m.Pruned { // the one that it has will do
+			m.Erased = erased
+			continue
+		}
 		if err != nil {
 			return 0, fmt.Errorf("copy %s: %w", f.path, err)
 		}
@@ -154,7 +168,7 @@ func (m *Manifest) extend(ctx context.Context, st Store, src Source, about About
 }
 
 // plan returns the files of a source that the backup needs. It changes m as if the backup had them, but does not list them.
-func (m *Manifest) plan(ctx context.Context, src Source, about About) (news []item, err error) {
+func (m *Manifest) plan(ctx context.Context, st Store, src Source, about About) (news []item, err error) {
 	chunks, err := m.planChunks(ctx, src, about.Now)
 	if err != nil {
 		return nil, err
@@ -170,20 +184,32 @@ func (m *Manifest) plan(ctx context.Context, src Source, about About) (news []it
 		return nil, ErrNothing
 	}
 	for _, f := range chunks {
-		news = append(news, item{ledgerDir + "/" + f.Name, f})
+		news = append(news, item{path: ledgerDir + "/" + f.Name, SourceFile: f})
 	}
-	if !m.SnapshotDue() {
+
+	erases := about.Erased.SeqNo > m.Erased.SeqNo
+	if erases {
+		erases, err = m.hasErased(ctx, st, chunks, about.Erased.SeqNo)
+	}
+	if err != nil {
+		return nil, err
+	}
+	snapshot, isNewest, err := m.planSnapshot(ctx, src, erases)
+	if err != nil {
+		return nil, err
+	}
+	if erases && isNewest {
+		m.Erased = about.Erased
+	}
+	if snapshot == nil {
 		return news, nil
 	}
-	snapshot, err := src.Snapshot(ctx)
-	if err != nil {
-		return nil, fmt.Errorf("find the newest snapshot: %w", err)
+	first := item{path: snapshotDir + "/" + snapshot.Name, SourceFile: *snapshot}
+	if m.Pruned > 0 && m.Series == "" && !about.Verification.opaqueSnapshots { // Create verifies more
+		first.check = checkSigned(ctx, *snapshot, about.Service)
 	}
-	if _, at := m.snapshot(); seqnoOf(snapshot) > at && seqnoOf(snapshot) <= m.Last {
-		// It comes first: the nodes remove old snapshots, but no ledger files.
-		news, m.GrownBytes = slices.Insert(news, 0, item{snapshotDir + "/" + snapshot.Name, *snapshot}), 0
-	}
-	return news, nil
+	m.GrownBytes = 0
+	return slices.Insert(news, 0, first), nil // the nodes soon remove an old snapshot
 }
 
 // planChunks is plan for the complete ledger files.
@@ -207,6 +233,8 @@ func (m *Manifest) planChunks(ctx context.Context, src Source, now time.Time) ([
 	m.replacePieces(next, chunks, now)
 	m.Last = last.End
 	for _, f := range chunks {
+		n, _ := committedChunk(f.Name)
+		m.Pruned = max(m.Pruned, n.Pruned)
 		m.GrownBytes += f.SizeBytes
 	}
 	return chunks, nil
@@ -216,6 +244,7 @@ func (m *Manifest) planChunks(ctx context.Context, src Source, now time.Time) ([
 type item struct {
 	path string // as in File
 	SourceFile
+	check func(*os.File) error // gets the file before the store does; it may be nil
 }
 
 // seqnoOf returns the sequence number of a snapshot, or 0 for nil.
@@ -245,6 +274,12 @@ func (c *copier) put(ctx context.Context, key string, file item) (sum string, er
 		return "", err
 	}
 	defer f.Close()
+	if file.check != nil {
+		err = file.check(f)
+	}
+	if err != nil {
+		return "", err
+	}
 	trips.ended(1)
 	err = c.store(ctx, key, f, File{Path: file.path, SizeBytes: file.SizeBytes, SHA256: sum}, trips)
 	if err != nil {

@@ -160,7 +160,7 @@ func addWrites(t testing.TB, x *Index, writes []kv.MapWrites) {
 }
 
 func addFile(t testing.TB, x *Index, file []byte) error {
-	return x.add(t.Context(), &batch{}, follow.EntriesInPlace(bytes.NewReader(file), int64(len(file)), x.last.SeqNo+1, x.next()))
+	return x.add(t.Context(), &batch{}, follow.EntriesInPlace(bytes.NewReader(file), int64(len(file)), ledger.Name{Start: x.last.SeqNo + 1}, x.next()))
 }
 
 // fileOf returns an incomplete ledger file with an entry for each element.

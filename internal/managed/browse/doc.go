@@ -12,6 +12,7 @@
 //   - An index has only committed entries of one service, without a gap. So a state in it never changes.
 //   - An index has all present rows, and all history of governance. Of other history it has the newest part,
 //     whose size is bounded.
+//   - Of a pruned ledger, an index has only what is left.
 //   - Signature transactions are left out: they would be most of an index.
 //   - Memory holds one batch of writes, a buffer for each run, and 8 bytes for each markBytes of the runs.
 //

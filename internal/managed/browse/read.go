@@ -58,6 +58,10 @@ func (x *Index) Since(table string) synod.SeqNo {
 	return x.since
 }
 
+// Pruned returns the entry up to which the index lacks the transactions of applications, or 0. So it also lacks the
+// rows that they have written.
+func (x *Index) Pruned() synod.SeqNo { return x.pruned }
+
 // Progress returns how much of the complete ledger files was read.
 func (x *Index) Progress() progress.Status {
 	left := progress.Estimate(x.readBytes, x.readBytes+x.totalBytes-x.doneBytes, x.readTime)

@@ -48,6 +48,7 @@ type Index struct {
 	historyBytes int64       // their sum
 	horizon      synod.SeqNo // the last entry before history
 	since        synod.SeqNo // see Since
+	pruned       synod.SeqNo // see Pruned
 
 	doneBytes, totalBytes int64         // of the complete ledger files
 	readBytes             int64         // of the files that were read
@@ -97,6 +98,41 @@ func (s *Store) slotOf(service string) *slot {
 	s.uses++
 	at.wanted, at.used = service, s.uses
 	return at
+}
+
+// Services returns those that have an index.
+func (s *Store) Services() (services []string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for i := range s.slots {
+		if s.slots[i].wanted != "" {
+			services = append(services, s.slots[i].wanted)
+		}
+	}
+	return services
+}
+
+// Discard removes the index of a service, if it has one.
+func (s *Store) Discard(ctx context.Context, service string) (err error) {
+	for i := range s.slots {
+		at := &s.slots[i]
+		select {
+		case at.turn <- struct{}{}:
+		case <-ctx.Done():
+			return ctx.Err()
+		}
+		if at.index.service == service {
+			err = errors.Join(err, at.index.remove())
+		}
+		s.mu.Lock()
+		if at.wanted == service {
+			at.wanted = ""
+			at.used = 0
+		}
+		s.mu.Unlock()
+		<-at.turn
+	}
+	return err
 }
 
 // Close removes the indexes.

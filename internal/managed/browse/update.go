@@ -45,8 +45,11 @@ func (x *Index) readFiles(ctx context.Context, b *batch, files []backup.SourceFi
 	fetcher := &fetcher{}
 	defer fetcher.stop()
 	next := 0 // index of the file after f
-	for f, start := range follow.Files(files, x.next) {
-		if start < x.next() { // the tail has brought the beginning of this file
+	for f, name := range follow.Files(files, x.next) {
+		if name.Pruned >= x.next() {
+			x.pruned = max(x.pruned, name.Pruned)
+		}
+		if name.Start < x.next() { // the tail has brought the beginning of this file
 			err := x.add(ctx, b, restOf(ctx, f, x.next()))
 			if err != nil {
 				return false, err
@@ -63,7 +66,7 @@ func (x *Index) readFiles(ctx context.Context, b *batch, files []backup.SourceFi
 		if !late && next < len(files) {
 			fetcher.begin(ctx, files[next])
 		}
-		err = errors.Join(x.add(ctx, b, follow.EntriesInPlace(file, f.SizeBytes, start, x.next())), file.Close())
+		err = errors.Join(x.add(ctx, b, follow.EntriesInPlace(file, f.SizeBytes, name, x.next())), file.Close())
 		if err != nil {
 			return false, err
 		}
@@ -124,7 +127,7 @@ func (x *Index) readTail(ctx context.Context, b *batch, tail Tail, until time.Ti
 		if err != nil {
 			return false, err
 		}
-		err = x.add(ctx, b, follow.EntriesInPlace(bytes.NewReader(entries), int64(len(entries)), next, x.next()))
+		err = x.add(ctx, b, follow.EntriesInPlace(bytes.NewReader(entries), int64(len(entries)), ledger.Name{Start: next}, x.next()))
 		if err != nil {
 			return false, err
 		}

@@ -115,13 +115,13 @@ func (s *Store) readNew(ctx context.Context, key, service string, files []backup
 	// advance over a slow link.
 	const filesMin = 2
 	read := 0
-	for f, start := range follow.Files(files, func() synod.SeqNo { return r.next }) {
+	for f, name := range follow.Files(files, func() synod.SeqNo { return r.next }) {
 		limited := ctx
 		if read < filesMin {
 			limited = r.ctx
 		}
 		read++
-		err := r.file(limited, f, start)
+		err := r.file(limited, f, name)
 		if err == nil && r.found { // the next call continues here; and opening the next file can take long
 			err = r.commit()
 		}
@@ -160,7 +160,7 @@ type indexer struct {
 
 // file reads the rest of a ledger file. What is torn or still being written ends it, and so does
 // the end of ctx.
-func (r *indexer) file(ctx context.Context, f backup.SourceFile, start synod.SeqNo) error {
+func (r *indexer) file(ctx context.Context, f backup.SourceFile, name ledger.Name) error {
 	file, err := f.Open(ctx)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil // renamed in between
@@ -169,7 +169,7 @@ func (r *indexer) file(ctx context.Context, f backup.SourceFile, start synod.Seq
 		return err
 	}
 	defer file.Close()
-	for e, err := range follow.Entries(file, f.SizeBytes, start, r.next) {
+	for e, err := range follow.Entries(file, f.SizeBytes, name, r.next) {
 		if err != nil || ctx.Err() != nil {
 			break // the next update reads on from the last signature
 		}

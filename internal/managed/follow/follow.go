@@ -27,11 +27,11 @@ func Committed(files []backup.SourceFile) []backup.SourceFile {
 	return files
 }
 
-// Files yields the files that continue an index, each with its first sequence number. next returns the
+// Files yields the files that continue an index, each with its name. next returns the
 // entry that the index needs, or 0 if it can begin anywhere. It is asked again for each file, because
 // the one before may have ended early. Files stops at a gap, which a later listing may fill.
-func Files(files []backup.SourceFile, next func() synod.SeqNo) iter.Seq2[backup.SourceFile, synod.SeqNo] {
-	return func(yield func(backup.SourceFile, synod.SeqNo) bool) {
+func Files(files []backup.SourceFile, next func() synod.SeqNo) iter.Seq2[backup.SourceFile, ledger.Name] {
+	return func(yield func(backup.SourceFile, ledger.Name) bool) {
 		for _, f := range files {
 			name := nameOf(f)
 			needed := next()
@@ -41,28 +41,28 @@ func Files(files []backup.SourceFile, next func() synod.SeqNo) iter.Seq2[backup.
 			if needed != 0 && name.Start > needed {
 				return
 			}
-			if !yield(f, name.Start) {
+			if !yield(f, name) {
 				return
 			}
 		}
 	}
 }
 
-// Entries yields the entries of a file that begins at start, from next on. An error ends it. In a file
+// Entries yields the entries of a file from next on, without those that are pruned. An error ends it. In a file
 // that a node is still writing, that may be just an incomplete last entry.
-func Entries(file io.ReaderAt, size int64, start, next synod.SeqNo) iter.Seq2[*ledger.Entry, error] {
-	return entries(file, size, start, next, func() *ledger.Entry { return &ledger.Entry{} })
+func Entries(file io.ReaderAt, size int64, name ledger.Name, next synod.SeqNo) iter.Seq2[*ledger.Entry, error] {
+	return entries(file, size, name, next, func() *ledger.Entry { return &ledger.Entry{} })
 }
 
 // EntriesInPlace is Entries for a caller that copies what it keeps: each entry overwrites the one before it.
-func EntriesInPlace(file io.ReaderAt, size int64, start, next synod.SeqNo) iter.Seq2[*ledger.Entry, error] {
+func EntriesInPlace(file io.ReaderAt, size int64, name ledger.Name, next synod.SeqNo) iter.Seq2[*ledger.Entry, error] {
 	e := &ledger.Entry{}
-	return entries(file, size, start, next, func() *ledger.Entry { return e })
+	return entries(file, size, name, next, func() *ledger.Entry { return e })
 }
 
-func entries(file io.ReaderAt, size int64, start, next synod.SeqNo, memory func() *ledger.Entry) iter.Seq2[*ledger.Entry, error] {
+func entries(file io.ReaderAt, size int64, name ledger.Name, next synod.SeqNo, memory func() *ledger.Entry) iter.Seq2[*ledger.Entry, error] {
 	return func(yield func(*ledger.Entry, error) bool) {
-		scanner, err := ledger.NewScanner(file, size, start)
+		scanner, err := ledger.NewScannerByName(file, size, name)
 		if err != nil {
 			yield(nil, err)
 			return
@@ -75,7 +75,7 @@ func entries(file io.ReaderAt, size int64, start, next synod.SeqNo, memory func(
 			case err != nil:
 				yield(nil, err)
 				return
-			case e.TxID.SeqNo < next:
+			case e.TxID.SeqNo < next, e.Pruned:
 				continue
 			}
 			if !yield(e, nil) {

@@ -34,6 +34,9 @@ const (
 	ConditionDisksDurable = "DisksDurable"
 	// ConditionDisksKept exists, and is True, while kept disks may have data that the network lacks.
 	ConditionDisksKept = "DisksKept"
+	// ConditionHistoryErased exists once members have voted for retention. Its message has the date before which deleted
+	// rows are gone, or the copy that still has them.
+	ConditionHistoryErased = "HistoryErased"
 	// ConditionStalled exists, and is True, while a step keeps failing. Its message has the last error.
 	ConditionStalled = "Stalled"
 	// ConditionJobsFailing exists, and is True, while a job of the application fails.
@@ -262,6 +265,8 @@ func (c *Condition) Rate(provisioningState string) {
 	case c.Type == ConditionBackupRecent && c.Status == "Unknown": // a store that hangs must raise the alert
 		c.Severity = SeverityWarning
 	case c.Type == ConditionBackupRecent && (c.Reason == ReasonNoRecoveryShares || c.Reason == ReasonFirstBackup):
+		c.Severity = SeverityInfo
+	case c.Type == ConditionHistoryErased: // people want to read it whatever it says
 		c.Severity = SeverityInfo
 	case c.Type == ConditionAvailable && c.Status == "Unknown":
 		c.Severity = SeverityWarning

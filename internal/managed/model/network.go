@@ -242,6 +242,8 @@ type Status struct {
 	Reboot *Reboot `json:"reboot,omitempty"`
 	// Waiting is nil unless a recovery waits for members or their keepers.
 	Waiting *Waiting `json:"waiting,omitempty"`
+	// Retention is nil unless members have voted for it. The condition HistoryErased tells people.
+	Retention *Retention `json:"retention,omitempty"`
 	// NextOrdinal is the first node ordinal that was never used.
 	NextOrdinal int `json:"nextOrdinal,omitempty"`
 

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"iter"
 	"net/http"
 	"slices"
@@ -35,7 +36,10 @@ type ledgerList struct {
 
 // serviceOf identifies the present service of a network. Another one may have other files with the same
 // names, for example after a restore.
-func serviceOf(n model.Network) string { return n.ID.Key() + " " + n.Status.ServiceCertificate }
+// So has the same one after its nodes have pruned.
+func serviceOf(n model.Network) string {
+	return fmt.Sprint(n.ID.Key(), " ", n.Status.ServiceCertificate, " ", n.Status.Retention.OrZero().Pruned)
+}
 
 // ledgerOf returns the ledger files of a network, in order. It returns a remembered list if this has a
 // committed file that is wanted.

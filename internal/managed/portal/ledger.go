@@ -34,7 +34,7 @@ type ledgerRow struct {
 // chunkOf describes a ledger file.
 func chunkOf(f backup.SourceFile) ledger.Chunk {
 	n, _ := ledger.ParseName(f.Name)
-	return ledger.Chunk{File: f.Name, First: n.Start, Last: n.End, SizeBytes: f.SizeBytes, Committed: n.Committed, Recovery: n.Recovery}
+	return ledger.Chunk{File: f.Name, First: n.Start, Last: n.End, SizeBytes: f.SizeBytes, Committed: n.Committed, Recovery: n.Recovery, Pruned: n.Pruned}
 }
 
 type ledgerPage struct {
@@ -65,7 +65,7 @@ func (p *Portal) ledger(_ http.ResponseWriter, r *http.Request, n model.Network)
 		if before != 0 && uint64(c.First) >= before {
 			continue
 		}
-		more, err := rowsOf(p.entriesOf(r.Context(), n, files[i], synod.SeqNo(before), ledgerRowsMax-len(rows)))
+		more, err := p.lastRows(r.Context(), n, files[i], synod.SeqNo(before), ledgerRowsMax-len(rows))
 		if errors.Is(err, fs.ErrNotExist) {
 			continue // renamed in between
 		}
@@ -76,6 +76,22 @@ func (p *Portal) ledger(_ http.ResponseWriter, r *http.Request, n model.Network)
 	}
 	return &ledgerPage{Chunks: chunks, Rows: rows}, nil
 }
+
+// lastRows lists the last count entries of a file before an entry, newest first. A pruned file has fewer than its
+// numbers suggest, and a page that left some out would skip them. So it reads ever larger parts of such a file.
+func (p *Portal) lastRows(ctx context.Context, n model.Network, f backup.SourceFile, before synod.SeqNo, count int) ([]ledgerRow, error) {
+	c := chunkOf(f)
+	for span := count; ; span *= 4 {
+		rows, err := rowsOf(p.entriesOf(ctx, n, f, before, span))
+		isWhole := synod.SeqNo(span) > c.Last-c.First || span > prunedSpanMax //nolint:gosec // positive
+		if err != nil || c.Pruned == 0 || len(rows) >= count || isWhole {
+			return rows[:min(len(rows), count)], err
+		}
+	}
+}
+
+// prunedSpanMax ends that search in a file whose name is absurd.
+const prunedSpanMax = 1 << 28
 
 // rowsOf lists entries, newest first. What is torn or being written ends the list.
 func rowsOf(entries iter.Seq2[ledger.Placed, error]) ([]ledgerRow, error) {
@@ -110,6 +126,9 @@ func (p *Portal) ledgerEntry(_ http.ResponseWriter, r *http.Request, n model.Net
 		return nil, err
 	}
 	e, file, offset, err := p.findEntry(r.Context(), n, files, synod.SeqNo(seqno))
+	if errors.Is(err, errPrunedEntry) {
+		return nil, &problem{http.StatusGone, synod.CodeHistoryGone, "Entry " + r.PathValue("seqno") + " is gone: members have voted for retention."}
+	}
 	if errors.Is(err, errNoEntry) {
 		return nil, &problem{http.StatusNotFound, "NoEntry", "The ledger has no entry " + r.PathValue("seqno") + "."}
 	}
@@ -119,7 +138,10 @@ func (p *Portal) ledgerEntry(_ http.ResponseWriter, r *http.Request, n model.Net
 	return report.ShowEntry(e, file, offset)
 }
 
-var errNoEntry = errors.New("no entry")
+var (
+	errNoEntry     = errors.New("no entry")
+	errPrunedEntry = fmt.Errorf("%w: it is pruned", errNoEntry)
+)
 
 // findEntry finds an entry in files that may be on nodes.
 func (p *Portal) findEntry(ctx context.Context, n model.Network, files []backup.SourceFile, seqno synod.SeqNo) (*ledger.Entry, string, int64, error) {
@@ -135,6 +157,9 @@ func (p *Portal) findEntry(ctx context.Context, n model.Network, files []backup.
 			if e.TxID.SeqNo == seqno {
 				return e.Entry, c.File, e.Offset, nil
 			}
+		}
+		if seqno <= c.Pruned {
+			return nil, "", 0, errPrunedEntry
 		}
 		break
 	}

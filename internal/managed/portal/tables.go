@@ -22,6 +22,7 @@ type reach struct {
 	Last    synod.TxID  `json:"last"`
 	At      synod.TxID  `json:"at"` // the response shows the state after this transaction
 	Reading bool        `json:"reading"`
+	Pruned  synod.SeqNo `json:"pruned,omitempty"`  // what applications wrote up to here is missing
 	Stopped string      `json:"stopped,omitempty"` // why later transactions are missing
 
 	// While it is Reading: the bytes of the complete ledger files, and an estimate. They are 0 if unknown.
@@ -42,7 +43,7 @@ func browsing[Out any](p *Portal, view func(*http.Request, *browse.Index, reach)
 			if err != nil && last.SeqNo == 0 {
 				return unreadable(err)
 			}
-			known := reach{First: first.SeqNo, Last: last, Reading: more}
+			known := reach{First: first.SeqNo, Last: last, Reading: more, Pruned: x.Pruned()}
 			if s := x.Progress(); more && s.Done < s.Total {
 				known.DoneBytes, known.TotalBytes, known.SecondsLeft = s.Done, s.Total, int64(math.Ceil(s.Left.Seconds()))
 			}

@@ -31,6 +31,8 @@ func (w *worker) observe(ctx context.Context) error {
 		return err
 	}
 	o.OpenRefused, o.SetAside, o.NotJoined = w.openRefused, w.net.Status.SetAside, w.notJoined
+	o.Retention = w.net.Status.Retention
+	o.HasOldDisks = true // until the driver has told
 	if w.m.o.LogExport != nil {
 		o.ExportsLogs, o.LogsError = true, w.m.o.LogExport(w.id.Name)
 	}
@@ -80,6 +82,10 @@ func (w *worker) observe(ctx context.Context) error {
 	w.watcher.ReadProgress(ctx, w.m.o.Driver, w.name, o)
 	w.watcher.ReadFreeSpace(ctx, o)
 	w.observeHeadroom(ctx, o)
+	err = w.observeErasure(ctx, o)
+	if err != nil {
+		return err
+	}
 	if c != nil && o.Service.Primary != "" {
 		err = w.keepDropped(ctx, c)
 		if err != nil {

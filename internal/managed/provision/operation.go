@@ -95,7 +95,7 @@ func (w *worker) completeOperation(ctx context.Context) error {
 		return err
 	}
 	if from := w.net.Desired.RestoreFrom; w.op.Kind == model.KindRestore && from != nil {
-		message := "restored from backup " + from.Share
+		message := "restored from backup " + from.Share + horizonNote(w.op.Steps)
 		if from.Retained != "" {
 			message = "recovered from a disk of the deleted network " + from.Retained
 		}

@@ -52,11 +52,12 @@ func (w *worker) fetchBackup(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	err = cmp.Or(w.net.Desired.CheckBackupKind(s.LedgerType), w.net.CheckBackupCurve(s.Service))
+	err = cmp.Or(w.net.Desired.CheckBackupKind(s.LedgerType), w.net.CheckBackupCurve(s.Service), w.checkBackupRelease(s))
 	if err != nil {
 		w.m.backups.DropStage(ctx, w.id)
 		return err
 	}
+	w.tellIfHorizonMovesBack(ctx, s)
 	s.Operation = id
 	return w.m.backups.PutStage(w.id, s)
 }
@@ -136,6 +137,8 @@ func (w *worker) adoptBackup(ctx context.Context) error {
 	status.PreviousIdentities = mergeIdentities(status.PreviousIdentities, s.Previous)
 	status.ServiceCertificate, status.ServiceStatus, status.Nodes = s.Service, "", nil
 	status.RestoredBy = w.op.ID
+	w.seen.Retention = nil // the restored service tells its own
+	w.reportErasure()
 	return w.putStatus(ctx)
 }
 

@@ -389,6 +389,9 @@ func (s *Server) serve(ctx context.Context, r *running, listener net.Listener) e
 		func() error { return s.renewAuthority(ctx, r) },
 		func() error { return s.remind(ctx, r) },
 	}
+	if r.portal != nil {
+		all = append(all, func() error { return r.portal.Erase(ctx) })
+	}
 	ends := make(chan error, len(all))
 	var parts sync.WaitGroup
 	for _, part := range all {

@@ -94,6 +94,7 @@ const words: Record<string, (c: Condition) => [text: string, to: string, action:
       : ['Earlier ledger files are missing', 'nodes', 'Nodes'],
   DisksDurable: () => ['The disks do not keep the ledger', 'backups', 'Back up'],
   DisksKept: () => ['Earlier disks may have data that the network lacks', 'nodes', 'Nodes'],
+  HistoryErased: () => ['Retention', 'backups', 'Backups'],
   NodesAllowed: () => ['A node is out of date', 'nodes', 'Nodes'],
   MembersInControl: () => ['Members are not in control', 'members', 'Members'],
   OperatorInApplications: c =>

@@ -39,28 +39,18 @@ func (r *Runner) backUp(ctx context.Context, n model.Network, op model.Operation
 		return nil, err
 	}
 	report(nameStep, model.OperationSucceeded, name)
-	base := r.loadBase(ctx, n.ID, st)
-	if base != nil && !mayExtend(n, base.Manifest) {
-		base = nil
+	var made *backup.Created
+	var commit commitPoint
+	for try := 1; ; try++ {
+		n = r.awaitPrimary(ctx, n)
+		made, commit, err = r.rotateAndCopy(ctx, n, st, name, in, report)
+		wasPruned := errors.Is(err, backup.ErrChanged) && r.readRetention(ctx, n).Horizon > 0
+		if !wasPruned || try == changedTries {
+			break
+		}
 	}
-	report("RotateLedger", model.OperationRunning, "the network ends its ledger file")
-	var snapshotWait time.Duration
-	if base == nil || base.Manifest.SnapshotDue() {
-		snapshotWait = rotateTimeout
-	}
-	n = r.awaitPrimary(ctx, n)
-	commit, err := r.rotate(ctx, n, snapshotWait)
 	if err != nil {
-		return nil, fmt.Errorf("cannot end the ledger file: %w", err)
-	}
-	if commit.seqno == 0 && in.Scheduled {
-		return nil, errors.New("cannot end the ledger file: the network has no primary")
-	}
-	report("CopyFiles", model.OperationRunning, "to "+st.String())
-	about := r.describeBackup(n)
-	about.Region, about.Scheduled, about.Through = in.RestoreRegion, in.Scheduled, synod.SeqNo(commit.seqno)
-	made, err := r.create(ctx, n, st, name, about, base)
-	if err != nil {
+		r.dropFailed(ctx, n.ID, st, name, err)
 		return nil, err
 	}
 	check := made.Check
@@ -113,7 +103,37 @@ func missingEntries(n model.Network, b model.BackupRecord) string {
 	return "" // see BeforePause
 }
 
-// create makes a backup. After an error, it removes the copied files.
+// rotateAndCopy is one attempt at a backup. It also returns the commit at which the network has ended its ledger file.
+func (r *Runner) rotateAndCopy(ctx context.Context, n model.Network, st backup.Store, name string, in model.BackupInput,
+	report func(name, status, message string),
+) (*backup.Created, commitPoint, error) {
+	base := r.loadBase(ctx, n.ID, st)
+	if base != nil && !mayExtend(n, base.Manifest) {
+		base = nil
+	}
+	report("RotateLedger", model.OperationRunning, "the network ends its ledger file")
+	var snapshotWait time.Duration
+	if base == nil || base.Manifest.SnapshotDue() {
+		snapshotWait = rotateTimeout
+	}
+	retention := r.awaitPruning(ctx, n)
+	commit, err := r.rotate(ctx, n, snapshotWait)
+	if err != nil {
+		return nil, commit, fmt.Errorf("cannot end the ledger file: %w", err)
+	}
+	if commit.seqno == 0 && in.Scheduled {
+		return nil, commit, errors.New("cannot end the ledger file: the network has no primary")
+	}
+
+	report("CopyFiles", model.OperationRunning, "to "+st.String())
+	about := r.describeBackup(n)
+	about.Region, about.Scheduled, about.Through = in.RestoreRegion, in.Scheduled, synod.SeqNo(commit.seqno)
+	setRetention(&about, retention)
+	made, err := r.create(ctx, n, st, name, about, base)
+	return made, commit, err
+}
+
+// create makes a backup. After an error, the copied files stay for another attempt, or for dropFailed.
 func (r *Runner) create(ctx context.Context, n model.Network, st backup.Store, name string, about backup.About, base *backup.Base) (*backup.Created, error) {
 	src, err := r.Files(ctx, n)
 	if err != nil {
@@ -126,17 +146,20 @@ func (r *Runner) create(ctx context.Context, n model.Network, st backup.Store, n
 	about.Number = r.numbering(ctx, st, n.ID, name)
 	about.Unfinished = r.loadUnfinished(ctx, n.ID, st)
 	about.SaveUnfinished = func(u *backup.Unfinished) { r.saveUnfinished(ctx, n.ID, st, u) }
-	made, err := backup.Create(ctx, st, name, src, about, base, r.o.Scratch)
-	if err == nil || ctx.Err() != nil { // see Undo
-		return made, err
+	return backup.Create(ctx, st, name, src, about, base, r.o.Scratch)
+}
+
+// dropFailed removes the files of a backup that has failed with an error.
+func (r *Runner) dropFailed(ctx context.Context, id model.NetworkID, st backup.Store, name string, cause error) {
+	if ctx.Err() != nil { // see Undo
+		return
 	}
-	if errors.Is(err, backup.ErrDamaged) {
-		r.dropBase(ctx, n.ID, st)
+	if errors.Is(cause, backup.ErrDamaged) {
+		r.dropBase(ctx, id, st)
 	}
 	if err := backup.DropPartial(ctx, st, name); err != nil {
-		r.o.Log.WarnContext(ctx, "failed to remove partial backup", "network", n.ID.Name, "backup", name, "err", err.Error())
+		r.o.Log.WarnContext(ctx, "failed to remove partial backup", "network", id.Name, "backup", name, "err", err.Error())
 	}
-	return nil, err
 }
 
 // protect extends the retention of a new backup's files, and makes it the base of the next one. It returns

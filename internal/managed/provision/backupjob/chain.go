@@ -17,7 +17,8 @@ import (
 
 // A continuous backup is named after the service that has begun it, and goes on through each recovery that keeps all
 // its entries. If a recovery or a sealed resume cuts the ledger, the backup stays as it is, and the service begins
-// another one. So it does if the backup is damaged. Further ones of the same service are NAME-2, NAME-3 and so on.
+// another one. So it does if the backup is damaged, and after a move of the horizon (pruned.go).
+// Further ones of the same service are NAME-2, NAME-3 and so on.
 
 // replaceAfterMax bounds how old a damaged continuous backup must be before it is replaced. That age doubles with each
 // number: if a node's own file is bad, each new copy is damaged too, and they must not fill the store.
@@ -60,8 +61,10 @@ func (r *Runner) continuousChain(ctx context.Context, n model.Network, st backup
 	if err != nil {
 		return "", err
 	}
+	next := chainName(first, newestChain(append(names, r.backupState(n.ID).renewal.name), first)+1)
+	names = r.withoutRenewal(n.ID, names)
 	number := newestChain(names, first)
-	name, next := cmp.Or(presentChain(n, names), first), chainName(first, number+1)
+	name := cmp.Or(presentChain(n, names), first)
 	e, err := backup.Look(ctx, st, name)
 	foreign := number == 0 && e.Manifest != nil && !mayExtend(n, e.Manifest)
 	if err == nil && e.Damage == "" && !foreign {
@@ -78,6 +81,9 @@ func (r *Runner) continuousChain(ctx context.Context, n model.Network, st backup
 	case e.Manifest == nil && errors.Is(err, backup.ErrNotFound): // Append begins it
 	case errors.Is(err, backup.ErrArchived):
 		r.o.Log.WarnContext(ctx, "the continuous backup is archived; beginning a new one", "network", n.ID.Name, "kept", name, "backup", next)
+		name = next
+	case errors.Is(err, backup.ErrPruned):
+		r.o.Log.InfoContext(ctx, "the ledger was pruned; beginning a new continuous backup", "network", n.ID.Name, "kept", name, "backup", next)
 		name = next
 	case errors.Is(err, backup.ErrCut):
 		r.o.Log.WarnContext(ctx, "the ledger was cut; beginning a new continuous backup", "network", n.ID.Name, "kept", name, "backup", next)

@@ -39,8 +39,11 @@ const (
 type continuousState struct {
 	service string // the continuousName of the service to which completeAt and rotation apply
 	record  model.BackupRecord
-	failure string    // why the last round failed
-	roundAt time.Time // when the last successful round began
+	// erased and createdAt are those of its manifest.
+	erased    uint64
+	createdAt time.Time
+	failure   string    // why the last round failed
+	roundAt   time.Time // when the last successful round began
 	// completeAt is the last time of which it is known that the backup has all that the open service had committed.
 	completeAt time.Time
 	pieceAt    time.Time // when the backup has last got a piece
@@ -146,8 +149,12 @@ func (r *Runner) extendContinuous(ctx context.Context, n model.Network, st backu
 	if withPiece {
 		about.Committed = synod.SeqNo(commit.seqno)
 	}
+	setRetention(&about, retentionOf(n))
 	about.Number = r.numbering(ctx, st, n.ID, name)
 	m, err := backup.Append(ctx, st, name, src, about)
+	if errors.Is(err, backup.ErrChanged) && about.Horizon > 0 { // the status tells if the backup falls behind
+		return nil, backup.ErrNothing
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -162,6 +169,8 @@ func (r *Runner) extendContinuous(ctx context.Context, n model.Network, st backu
 			s.continuous.pieceAt = commit.at
 		}
 		s.continuous.record = record
+		s.continuous.erased = uint64(m.Erased.SeqNo)
+		s.continuous.createdAt = m.CreatedAt
 		if commit.seqno > 0 && record.Seqno >= commit.seqno && isOpen(n) {
 			s.continuous.completeAt = commit.at
 		}

@@ -11,8 +11,9 @@
 //   - BackupRecent is true only by a recent survey of the store.
 //   - Retention deletes only backups of the network's own services, and only beside one that was just checked.
 //
-// Goroutines: [Runner.Run] has one for each continuous backup and each survey. Several goroutines may use a Runner.
+// Goroutines: [Runner.Run] has one for each continuous backup, renewal, survey and search. Several goroutines may use a Runner.
 //
 // Reading order: runner.go, state.go, schedule.go; backup.go, rotate.go, base.go, made.go, files.go (whole backups); continuous.go, chain.go
-// (continuous ones); owner.go, order.go, retention.go; survey.go, damage.go, report.go (their health); stores.go, stage.go, rehearse.go.
+// (continuous ones); pruned.go, erasure.go (after a vote for retention);
+// owner.go, order.go, retention.go; survey.go, damage.go, report.go (their health); stores.go, stage.go, rehearse.go.
 package backupjob

@@ -99,8 +99,12 @@ func withFiles(n model.Network, nodes []driver.Node) (ordinals []int) {
 func (r *Runner) nodeFiles(n model.Network) (*backup.Nodes, error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	known := r.files[n.ID.Key()]
+	known, pruned := r.files[n.ID.Key()], n.Status.Retention.OrZero().Pruned
 	if known.nodes != nil && known.service == n.Status.ServiceCertificate {
+		if pruned > known.pruned {
+			known.nodes.Relist()
+			r.files[n.ID.Key()] = connected{known.service, known.nodes, pruned}
+		}
 		return known.nodes, nil
 	}
 	nodes, err := backup.NewNodes(backup.NodesOptions{
@@ -113,7 +117,7 @@ func (r *Runner) nodeFiles(n model.Network) (*backup.Nodes, error) {
 	if known.nodes != nil {
 		known.nodes.Close()
 	}
-	r.files[n.ID.Key()] = connected{n.Status.ServiceCertificate, nodes}
+	r.files[n.ID.Key()] = connected{n.Status.ServiceCertificate, nodes, pruned}
 	return nodes, nil
 }
 
@@ -121,6 +125,7 @@ func (r *Runner) nodeFiles(n model.Network) (*backup.Nodes, error) {
 type connected struct {
 	service string // its certificate, PEM
 	nodes   *backup.Nodes
+	pruned  uint64 // as in the status, when the source has last forgotten its list
 }
 
 // addresses returns the addresses of a network's nodes: the primary first, which has the newest files,

@@ -28,6 +28,9 @@ const madeVersion = 1
 // madeMax is the number of backups in a madeFile: more than a year of hourly ones.
 const madeMax = 10_000
 
+// madePrefix is how the name of a madeFile begins.
+const madePrefix = "made-"
+
 // madeFile has a network's backups in one store, oldest first.
 type madeFile struct {
 	Version int                  `json:"version"`
@@ -35,7 +38,7 @@ type madeFile struct {
 }
 
 func (r *Runner) madePath(id model.NetworkID, st backup.Store) string {
-	return filepath.Join(r.baseDir(id), "made-"+sha256hex.Sum([]byte(st.String()))+".json")
+	return filepath.Join(r.baseDir(id), madePrefix+sha256hex.Sum([]byte(st.String()))+".json")
 }
 
 // loadMade only logs a damaged file, which must not prevent a restore. A verdict then says that there is no record.
@@ -77,6 +80,24 @@ func (r *Runner) saveMade(ctx context.Context, id model.NetworkID, st backup.Sto
 // madeBy returns the backups that the server remembers to have made and verified for a network, by name. st is the
 // network's part of the store at an address.
 func (r *Runner) madeBy(ctx context.Context, n model.Network, st backup.Store, address string) (map[string]model.BackupRecord, error) {
+	recent, err := r.recentlyMade(ctx, n)
+	if err != nil {
+		return nil, err
+	}
+	recent = slices.DeleteFunc(recent, func(b model.BackupRecord) bool { return !sameStore(b.Target, address) })
+	made := map[string]model.BackupRecord{}
+	for _, b := range append(r.loadMade(ctx, n.ID, st), recent...) {
+		// A record without a view repeats a manifest. An older one is that of a deleted network with the same name.
+		isOlder := b.At.Before(n.CreatedAt) || b.At.Before(n.Status.MadeAt)
+		if b.View != 0 && !isOlder && n.Status.ServiceCertificate != "" {
+			made[b.Share] = b
+		}
+	}
+	return made, nil
+}
+
+// recentlyMade returns the backups that a network's operations and its status name, oldest first.
+func (r *Runner) recentlyMade(ctx context.Context, n model.Network) ([]model.BackupRecord, error) {
 	ops, err := r.o.Store.Operations(ctx, n.ID, -1) // all: the store keeps a bounded number
 	if err != nil {
 		return nil, err
@@ -91,16 +112,7 @@ func (r *Runner) madeBy(ctx context.Context, n model.Network, st backup.Store, a
 	if n.Status.LastBackup != nil {
 		recent = append(recent, *n.Status.LastBackup)
 	}
-	recent = slices.DeleteFunc(recent, func(b model.BackupRecord) bool { return !sameStore(b.Target, address) })
-	made := map[string]model.BackupRecord{}
-	for _, b := range append(r.loadMade(ctx, n.ID, st), recent...) {
-		// A record without a view repeats a manifest. An older one is that of a deleted network with the same name.
-		isOlder := b.At.Before(n.CreatedAt) || b.At.Before(n.Status.MadeAt)
-		if b.View != 0 && !isOlder && n.Status.ServiceCertificate != "" {
-			made[b.Share] = b
-		}
-	}
-	return made, nil
+	return recent, nil
 }
 
 func lastOf(b model.BackupRecord) synod.TxID {

@@ -34,7 +34,9 @@ const (
 // Run makes and checks the backups of all networks until the context ends. Each continuous backup and each survey has
 // its own goroutine, so that a store that does not respond delays only one network.
 func (r *Runner) Run(ctx context.Context) {
-	var copying, surveying tasks
+	var copying, renewing, surveying, searching tasks
+	defer renewing.all.Wait()
+	defer searching.all.Wait()
 	defer copying.all.Wait()
 	defer surveying.all.Wait()
 	for ctxtime.Sleep(ctx, scheduleEvery) == nil {
@@ -49,6 +51,12 @@ func (r *Runner) Run(ctx context.Context) {
 			}
 			if r.continuousDue(n) {
 				copying.start(n.ID, func() { r.copyContinuous(ctx, n) })
+			}
+			if r.renewalDue(n) {
+				renewing.start(n.ID, func() { r.renewContinuous(ctx, n) })
+			}
+			if r.searchDue(n) {
+				searching.start(n.ID, func() { r.searchStores(ctx, n) })
 			}
 			if r.surveyDue(n) {
 				surveying.start(n.ID, func() { r.surveyStore(ctx, n) })

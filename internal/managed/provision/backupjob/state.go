@@ -16,6 +16,8 @@ type backupState struct {
 	continuous continuousState
 
 	survey    survey
+	renewal   renewal
+	search    search
 	scrubbers *scrubbers // only the running survey uses them
 	// changes counts the backups that this process has made or marked. A survey that began before one is outdated.
 	changes int

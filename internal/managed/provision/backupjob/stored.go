@@ -54,6 +54,7 @@ func (r *Runner) DeleteBackup(ctx context.Context, b model.BackupRecord) error {
 	if err != nil {
 		return err
 	}
+	defer r.searchAgain()
 	return storeError(backup.Delete(ctx, st, b.Share))
 }
 

@@ -150,6 +150,7 @@ func (v *surveyor) run(ctx context.Context, shown []model.BackupRecord) (err err
 	if v.names, err = namesOf(ctx, v.st, v.n.ID); err != nil {
 		return err
 	}
+	v.names = v.r.withoutRenewal(v.n.ID, v.names)
 	v.made, err = v.r.madeBy(ctx, v.n, v.st, v.target)
 	if err != nil {
 		return err

@@ -102,6 +102,13 @@ type Local interface {
 	SaveLedger(ctx context.Context, network string, ordinal int) error
 }
 
+// Erasing is a Local whose saved ledger files can outlast the horizon. Nodes may not remove them.
+type Erasing interface {
+	Local
+	// DropPruned removes the saved files of which each node has a copy that is pruned further.
+	DropPruned(ctx context.Context, network string) error
+}
+
 // Enclosed is a Local whose nodes have disks of their own. The server cannot read the disk of a running node,
 // and the nodes cannot read saved files: it honours Join.History instead.
 type Enclosed interface {

@@ -14,6 +14,10 @@ import (
 const (
 	// historyEvery is the time between two requests to a node whose ledger is whole.
 	historyEvery = time.Minute
+	// voteEvery replaces it for a primary with new entries, which may be a vote for retention, and retentionEvery
+	// for all nodes after such a vote.
+	voteEvery      = 5 * time.Second
+	retentionEvery = IdleInterval / 2
 	// historyStall is how long a node may fetch nothing before it counts as unable to. It asks the
 	// other nodes at least once a minute.
 	historyStall = 2 * time.Minute
@@ -24,6 +28,10 @@ type ledgerStart struct {
 	entry          uint64    // 0 if the node's release does not report it
 	stored         uint64    // the same for the status of the network
 	asked, changed time.Time // when the node responded last, and when entry changed last
+
+	responded bool                // to the last request
+	seqno     uint64              // the node's last entry at that time
+	retention *nodewire.Retention // in its last response
 }
 
 // set records the response of a node. The status of the network gets the first entry and the last one, 1,
@@ -73,24 +81,37 @@ func (w *Watcher) HistoryWork(o *plan.Observed) *model.Progress {
 	return model.ProgressOf(progress.Status{Step: "fetching earlier ledger files", Done: int64(done), Total: int64(total), Entries: true}) //nolint:gosec // only shown
 }
 
-// ReadHistory asks the voters and the read replicas which part of the ledger they have.
+// ReadHistory asks the voters and the read replicas which part of the ledger they have, and which they have erased.
 func (w *Watcher) ReadHistory(ctx context.Context, o *plan.Observed) {
 	for i := range o.Nodes {
 		n := &o.Nodes[i]
 		c, l := w.clients[n.Address], w.ledgers[n.NodeID]
 		wait := historyEvery
-		if l.entry > 1 {
+		switch {
+		case l.entry > 1:
 			wait = 0
+		case o.Retention != nil:
+			wait = retentionEvery
+		case n.NodeID == o.Service.Primary && n.Seqno != l.seqno:
+			wait = voteEvery
 		}
 		if c != nil && n.Alive && !n.Silent && (n.Serves || slices.Contains(o.Service.Voters, n.NodeID)) && time.Since(l.asked) >= wait {
 			var state nodewire.NodeState
-			if _, err := c.Get(ctx, "/node/state", &state); err == nil {
+			_, err := c.Get(ctx, "/node/state", &state)
+			wasKnown := l.responded
+			l.responded = err == nil
+			if l.responded {
 				l.set(uint64(state.LedgerFirstSeqno))
+				l.seqno = n.Seqno
+				l.retention = state.Retention
+			}
+			if l.responded || wasKnown {
 				w.ledgers[n.NodeID] = l
 			}
 		}
 		w.describeLedger(n)
 	}
+	w.describeRetention(o)
 	if first := o.LedgerFrom(); first != 0 {
 		if first < w.ledgerFrom { // there is something new to fetch
 			for id, l := range w.ledgers {

@@ -251,6 +251,7 @@ func (p *planner) planUpgrade(healthy []NodeView) bool {
 			old++
 		}
 	}
+	tooOld := model.CheckReleaseForPruned(p.o.Target, p.o.Retention.OrZero().Horizon)
 	switch {
 	case p.o.StateTooLarge:
 		return p.planReturn(old < len(healthy))
@@ -258,6 +259,8 @@ func (p *planner) planUpgrade(healthy []NodeView) bool {
 		return false
 	case !p.o.TargetKnown:
 		p.failUnknownRelease()
+	case tooOld != nil:
+		p.add(Step{Kind: StepFail, Ordinal: -1, Release: p.o.Target, Reason: model.CodeOperationNotAllowed, Message: tooOld.Error()})
 	case p.o.Service.Allowed.HardwareOnly() && len(p.o.TargetCode[release.SNPHostData]) == 0:
 		lack := "was added without a policy file: add the binary under a new name with synod server releases add --policy"
 		if healthy[0].Platform != "" {

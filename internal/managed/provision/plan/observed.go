@@ -283,6 +283,10 @@ type Observed struct {
 	SetAside bool
 	// KeptReason and KeptMessage are the result of Driver.KeptDisks.
 	KeptReason, KeptMessage string
+	// Retention is nil without a vote for it. While no primary tells, it is that of the last status.
+	Retention *model.Retention
+	// HasOldDisks is true unless no disks are kept that no node prunes. The driver is asked only after such a vote.
+	HasOldDisks bool
 	// Upgrading: an upgrade is running. It ends when only its release may join.
 	Upgrading bool
 	// NotJoined is the number of nodes that were discarded with ReasonNotJoined since the network was last

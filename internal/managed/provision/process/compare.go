@@ -54,16 +54,7 @@ func oldFiles(files []committedFile, snapshot synod.SeqNo) int {
 // committedFiles lists a node's committed ledger files from the oldest on, up to the first gap.
 // A joining node fetches what cannot be listed.
 func committedFiles(home string) (files []committedFile) {
-	entries, err := os.ReadDir(filepath.Join(home, "ledger"))
-	if err != nil {
-		return nil
-	}
-	var names []ledger.Name
-	for _, e := range entries {
-		if n, ok := ledger.ParseName(e.Name()); ok && n.Committed && !n.Recovery && !n.Ignored {
-			names = append(names, n)
-		}
-	}
+	names := committedIn(filepath.Join(home, "ledger"))
 	slices.SortFunc(names, func(a, b ledger.Name) int { return cmp.Compare(a.Start, b.Start) })
 	for i, n := range names {
 		path := filepath.Join("ledger", n.String())
@@ -86,6 +77,9 @@ func (h otherHomes) unusedCopies(ctx context.Context, wanted []committedFile, ol
 		same := sameContent
 		if n < old {
 			same = sameEnd
+		}
+		if name, _ := ledger.ParseName(filepath.Base(f.path)); n < old && name.Pruned > 0 {
+			same = sameLastEntry(name)
 		}
 		i := slices.IndexFunc(h.stopped, func(home string) bool {
 			return h.unused(home, f.path) && h.matches(home, f, same)
@@ -120,6 +114,22 @@ func sameEnd(a, b io.ReaderAt, size int64) bool {
 	var end int64 // the file's header: where the table of positions begins
 	err := binary.Read(io.NewSectionReader(a, 0, size), binary.LittleEndian, &end)
 	return err == nil && end > 0 && end <= size && sameRange(a, b, max(end-endBytes, 0), end)
+}
+
+// sameLastEntry is sameEnd for pruned files with a name.
+func sameLastEntry(name ledger.Name) func(a, b io.ReaderAt, size int64) bool {
+	lastOf := func(r io.ReaderAt, size int64) []byte {
+		for e, err := range (ledger.Excerpt{Count: 1}).ReadByName(r, size, name) {
+			if err == nil {
+				return e.Raw
+			}
+		}
+		return nil
+	}
+	return func(a, b io.ReaderAt, size int64) bool {
+		last := lastOf(a, size)
+		return last != nil && bytes.Equal(last, lastOf(b, size))
+	}
 }
 
 func sameRange(a, b io.ReaderAt, from, to int64) bool {

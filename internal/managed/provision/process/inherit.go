@@ -30,9 +30,10 @@ func (d *Driver) takeOver(ctx context.Context, home, network string, from driver
 		return fmt.Errorf("take over the ledger: %w", err)
 	}
 	// Each opening adds a snapshot. The older ones go if the ledger can stand in for a damaged newest one.
+	// A pruned ledger cannot.
 	var oldest ledger.SnapshotName
-	var err error
-	if backup.First(ledgerDir) == 1 {
+	needed, err := snapshot.NeededIn(ledgerDir)
+	if err == nil && needed == 0 && backup.First(ledgerDir) == 1 {
 		oldest, err = takeover.NewestSnapshot(snapshotDir)
 	}
 	if err == nil {

@@ -7,8 +7,10 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
+	"synod"
 	"synod/internal/store/ledger"
 	"synod/internal/store/wholefile"
 )
@@ -46,6 +48,49 @@ func (d *Driver) SaveLedger(ctx context.Context, network string, ordinal int) er
 	return linkCommitted(d.kept(network), filepath.Join(d.home(network, ordinal), "ledger"))
 }
 
+// DropPruned implements driver.Erasing. A saved file may be the only copy of old votes, so it stays until each
+// node's disk has them.
+func (d *Driver) DropPruned(_ context.Context, network string) error {
+	all, err := d.ordinals(network)
+	if err != nil || len(all) == 0 {
+		return err
+	}
+	outdated := committedIn(d.kept(network))
+	for _, ordinal := range all {
+		if len(outdated) == 0 {
+			return nil
+		}
+		own := map[synod.SeqNo]ledger.Name{}
+		for _, n := range committedIn(filepath.Join(d.home(network, ordinal), "ledger")) {
+			if n.Pruned > own[n.Start].Pruned {
+				own[n.Start] = n
+			}
+		}
+		outdated = slices.DeleteFunc(outdated, func(n ledger.Name) bool { return own[n.Start].End != n.End || own[n.Start].Pruned <= n.Pruned })
+	}
+	for _, n := range outdated {
+		err = errors.Join(err, wholefile.Remove(filepath.Join(d.kept(network), n.String())))
+	}
+	return err
+}
+
+// committedIn returns the committed ledger files in a directory, as far as it can be read.
+func committedIn(dir string) (names []ledger.Name) {
+	entries, _ := os.ReadDir(dir) // each caller is safe with too few
+	for _, e := range entries {
+		if isCommitted(e.Name()) {
+			n, _ := ledger.ParseName(e.Name())
+			names = append(names, n)
+		}
+	}
+	return names
+}
+
+func isCommitted(name string) bool {
+	n, ok := ledger.ParseName(name)
+	return ok && n.Committed && !n.Recovery && !n.Ignored
+}
+
 // linkCommitted gives a directory the committed ledger files of another one that it lacks.
 func linkCommitted(to, from string) error {
 	entries, err := os.ReadDir(from)
@@ -59,7 +104,7 @@ func linkCommitted(to, from string) error {
 		return err
 	}
 	for _, e := range entries {
-		if !strings.HasSuffix(e.Name(), ".committed") {
+		if !isCommitted(e.Name()) {
 			continue
 		}
 		err := os.Link(filepath.Join(from, e.Name()), filepath.Join(to, e.Name()))

@@ -55,6 +55,12 @@ export function LedgerGaps({ reach }: { reach: api.Reach }) {
           Transactions after {reach.last} are missing: {plain(reach.stopped.replace(/\.$/, ''))}.
         </Notice>
       )}
+      {!!reach.pruned && (
+        <Notice tone="attention">
+          Members have voted for retention. Rows that the application last wrote up to entry {reach.pruned} still exist,
+          but are missing here.
+        </Notice>
+      )}
       {reach.first > 1 && (
         <Notice tone="attention">
           The nodes have the ledger from entry {reach.first} on. What was written before is missing.

@@ -1,0 +1,263 @@
+package backupjob
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"synod"
+	"synod/internal/base/progress"
+	"synod/internal/managed/backup"
+	"synod/internal/managed/model"
+	"synod/internal/node/nodewire/erasure"
+)
+
+// A search finds out how far a network's backups are erased, in its own store and in those that the server's
+// configuration names. It reads all manifests and lists all files. So it waits until something has changed, or for a
+// time that grows with the files.
+const searchPausePerObject = 100 * time.Millisecond
+
+// search is the result of the last search.
+type search struct {
+	service string    // the key of the network's service: a restore may bring transactions back
+	began   time.Time // zero if the next one is due
+	asked   string    // the stores, the names in them, and how far the nodes had erased
+	again   time.Duration
+	read    time.Time // when the manifests were last read
+
+	found   backup.Remains
+	failure string
+	notes   []string // places that no search reaches
+}
+
+func (r *Runner) searchDue(n model.Network) bool {
+	last, voted := r.backupState(n.ID).search, n.Status.Retention
+	if voted == nil || voted.Erased == 0 {
+		return false
+	}
+	isBehind := last.found.Holder == "" && last.failure == "" && uint64(last.found.Erased.SeqNo) < voted.Erased
+	return isBehind || last.service != model.ServiceKey(n.Status.ServiceCertificate) || !r.within(last.began, surveyEvery)
+}
+
+// searchAgain makes the next search of all networks due.
+func (r *Runner) searchAgain() {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for key, state := range r.backups {
+		state.search.began = time.Time{}
+		r.backups[key] = state
+	}
+}
+
+// searchStores makes a search and records the result.
+func (r *Runner) searchStores(ctx context.Context, n model.Network) {
+	guarded, cancel := progress.Watch(ctx, surveyStalled)
+	defer cancel()
+	next := r.backupState(n.ID).search
+	service := model.ServiceKey(n.Status.ServiceCertificate)
+	if next.service != service {
+		next = search{service: service}
+	}
+	next.began = r.o.Now()
+	err := r.search(guarded, n, &next)
+	next.failure = ""
+	if err != nil {
+		next.failure = cmp.Or(context.Cause(guarded), err).Error()
+		next.asked = ""
+	}
+	r.changeState(n.ID, func(s *backupState) { s.search = next })
+}
+
+func (r *Runner) search(ctx context.Context, n model.Network, s *search) error {
+	stores, err := r.searchedStores(n)
+	if err != nil {
+		return err
+	}
+	wanted := backup.Erased{SeqNo: synod.SeqNo(n.Status.Retention.Erased), Time: n.Status.Retention.ErasedTime}
+	asked := fmt.Sprint(wanted)
+	for _, st := range stores {
+		names, err := namesOf(ctx, st, n.ID)
+		if err != nil {
+			return fmt.Errorf("%s: %w", st.address, err)
+		}
+		asked += fmt.Sprint(st.address, names)
+	}
+	if asked == s.asked && r.within(s.read, s.again) {
+		return nil
+	}
+	lowest, objects := backup.Remains{Erased: wanted}, 0
+	for _, st := range stores {
+		found, err := backup.Erase(ctx, st.Store, ownerOf(n), wanted)
+		if err != nil {
+			return fmt.Errorf("%s: %w", st.address, err)
+		}
+		objects += found.Objects
+		if found.Erased.SeqNo < lowest.Erased.SeqNo {
+			lowest = found
+			lowest.Holder += " (" + st.address + ")"
+		}
+	}
+	s.notes, err = r.unsearched(ctx, n, stores)
+	if err != nil {
+		return err
+	}
+	s.found = lowest
+	s.asked = asked
+	s.read = s.began
+	s.again = time.Duration(objects) * searchPausePerObject
+	return nil
+}
+
+// searched is a network's part of a store.
+type searched struct {
+	backup.Store
+	address string // without secrets
+}
+
+func (r *Runner) searchedStores(n model.Network) (stores []searched, err error) {
+	var addresses []string
+	for _, name := range slices.Sorted(maps.Keys(r.o.Stores.Named)) {
+		addresses = append(addresses, "store:"+name)
+	}
+	if own := n.Desired.Backup.Target; own != "" && !slices.Contains(addresses, own) {
+		addresses = append(addresses, own)
+	}
+	for _, address := range addresses {
+		st, err := r.storeOf(n.ID, address)
+		if err != nil {
+			return nil, err
+		}
+		stores = append(stores, searched{st, model.Redact(address)})
+	}
+	return stores, nil
+}
+
+// ownerOf takes the backups of all services in a network's history for its own, also those from before a restore.
+func ownerOf(n model.Network) backup.Owner {
+	keys := []string{model.ServiceKey(n.Status.ServiceCertificate)}
+	for _, previous := range n.Status.PreviousIdentities {
+		keys = append(keys, model.ServiceKey(previous.Certificate))
+	}
+	return backup.Owner{
+		Network: n.ID.ResourceID(),
+		Named:   func(name string) bool { return strings.EqualFold(parseName(name).network, n.ID.Name) },
+		Has: func(m *backup.Manifest) bool {
+			return m.Service == "" || slices.Contains(keys, model.ServiceKey(m.Service))
+		},
+	}
+}
+
+// unsearched names what the server knows to have had the network's data, and does not search.
+func (r *Runner) unsearched(ctx context.Context, n model.Network, stores []searched) (notes []string, err error) {
+	elsewhere, err := r.hasUsedOtherStores(ctx, n, stores)
+	if err != nil {
+		return nil, err
+	}
+	if elsewhere {
+		notes = append(notes, "its backups in stores that neither the network nor the server's configuration names")
+	}
+	if len(n.Status.Inherited) > 0 {
+		notes = append(notes, "the network from which it was restored, with its disks and backups")
+	}
+	networks, err := r.o.Store.Networks(ctx, model.Filter{})
+	if err != nil {
+		return nil, err
+	}
+	own := n.Status.OwnServices()
+	// Its name may be no business of this network's users.
+	isCopy := func(other model.Network) bool {
+		return slices.ContainsFunc(other.Status.Inherited, func(key string) bool { return slices.Contains(own, key) })
+	}
+	if slices.ContainsFunc(networks, isCopy) {
+		notes = append(notes, "other networks that were restored from its backups")
+	}
+	return notes, nil
+}
+
+func (r *Runner) hasUsedOtherStores(ctx context.Context, n model.Network, stores []searched) (bool, error) {
+	records, err := filepath.Glob(filepath.Join(r.baseDir(n.ID), madePrefix+"*.json"))
+	if err != nil {
+		return false, err
+	}
+	for _, st := range stores {
+		records = slices.DeleteFunc(records, func(file string) bool { return file == r.madePath(n.ID, st) })
+	}
+	recent, err := r.recentlyMade(ctx, n) // a pod has no other record
+	isElsewhere := func(b model.BackupRecord) bool {
+		return !slices.ContainsFunc(stores, func(st searched) bool { return sameStore(st.address, b.Target) })
+	}
+	return len(records) > 0 || slices.ContainsFunc(recent, isElsewhere), err
+}
+
+// ReportErasure updates the condition HistoryErased of n. hasOldDisks says that disks are kept which no node prunes. Like
+// Report, it sends no request.
+func (r *Runner) ReportErasure(n *model.Network, hasOldDisks bool) {
+	s := &n.Status
+	if s.Retention == nil {
+		s.Conditions = slices.DeleteFunc(slices.Clone(s.Conditions), func(c model.Condition) bool { return c.Type == model.ConditionHistoryErased })
+		return
+	}
+	last := r.backupState(n.ID).search
+	if last.service != model.ServiceKey(s.ServiceCertificate) {
+		last = search{}
+	}
+	c := historyErased(*s.Retention, last, hasOldDisks)
+	if n.Desired.Kind == model.KindLedger && s.Retention.Erased > 0 {
+		c.Message += " " + erasure.LedgerNote
+	}
+	s.Conditions = replaceCondition(slices.Clone(s.Conditions), c, r.o.Now())
+}
+
+// historyErased is True if no copy has what members have voted to erase. With a period, the copies always lag behind
+// the horizon, so then any date will do.
+func historyErased(voted model.Retention, s search, hasOldDisks bool) model.Condition {
+	says := func(status, reason string, sentences ...string) model.Condition {
+		sentences = slices.DeleteFunc(append(sentences, voted.Obstacles), func(text string) bool { return text == "" })
+		return model.Condition{Type: model.ConditionHistoryErased, Status: status, Reason: reason, Message: strings.Join(sentences, " ")}
+	}
+	nodes := backup.Erased{SeqNo: synod.SeqNo(voted.Erased), Time: voted.ErasedTime}
+	onNoNode := "Rows deleted " + erasure.Before(nodes.SeqNo, nodes.Time) + " are on no node"
+	switch {
+	case voted.Horizon == 0:
+		return says("False", "NothingDue", "Members have voted for retention. Nothing is erased yet.")
+	case voted.Silent:
+		return says("Unknown", "NotChecked", "Deleted rows are not known to be gone.")
+	case voted.Erased == 0:
+		return says("False", "OnNodes")
+	case hasOldDisks:
+		return says("False", "OnKeptDisks", "Deleted rows may still be on disks that were kept after a restore, a recovery or a deletion. Nothing prunes these: delete them.")
+	case s.failure != "":
+		return says("Unknown", "CheckFailed", onNoNode+".", "The backups cannot be checked: "+s.failure+".")
+	case s.read.IsZero():
+		return says("Unknown", "NotChecked", onNoNode+".", "The backups are not checked yet.")
+	case s.found.Erased.SeqNo == 0:
+		return says("False", "InBackup", onNoNode+", but may still be in "+s.found.Holder+".")
+	}
+	all := s.found.Erased
+	if nodes.SeqNo < all.SeqNo {
+		all = nodes
+	}
+	sentences := []string{"Rows deleted " + erasure.Before(all.SeqNo, all.Time) + " are on no node and in no backup of this server."}
+	if s.found.Holder != "" {
+		sentences = append(sentences, "Later ones may still be in "+s.found.Holder+".")
+	}
+	if len(s.notes) > 0 {
+		sentences = append(sentences, "Not checked: "+strings.Join(s.notes, "; ")+".")
+	}
+	needed := voted.UpTo
+	if voted.PeriodSeconds == 0 {
+		needed = max(needed, voted.Horizon)
+	}
+	switch {
+	case uint64(all.SeqNo) >= needed:
+		return says("True", "Erased", sentences...)
+	case s.found.Holder != "":
+		return says("False", "InBackup", sentences...)
+	}
+	return says("False", "OnNodes", sentences...)
+}

@@ -1,0 +1,103 @@
+package backupjob
+
+import (
+	"errors"
+	"strings"
+	"testing"
+	"time"
+
+	"synod/internal/managed/backup"
+	"synod/internal/managed/model"
+)
+
+func TestHistoryErasedNeverClaimsMoreThanIsKnown(t *testing.T) {
+	t.Parallel()
+	const promise = "in no backup of this server"
+	cut := model.Retention{UpTo: 50, Horizon: 50, Erased: 50, ErasedTime: 5000}
+	period := model.Retention{PeriodSeconds: 60, Horizon: 50, Erased: 50, ErasedTime: 5000}
+	clean := search{read: time.Unix(1, 0), found: backup.Remains{Erased: backup.Erased{SeqNo: 50, Time: 5000}}}
+	lagging, old, failed, partly := clean, clean, clean, clean
+	lagging.found = backup.Remains{Erased: backup.Erased{SeqNo: 20, Time: 60}, Holder: "the backup b"}
+	old.found = backup.Remains{Holder: "the backup b"}
+	failed.failure = "no route"
+	partly.notes = []string{"another store"}
+	for name, tt := range map[string]struct {
+		voted    model.Retention
+		found    search
+		oldDisks bool
+		want     string // status and reason
+		promises bool
+		says     string
+	}{
+		"all is gone":       {cut, clean, false, "True Erased", true, "before 1970-01-01 01:23:20 UTC"},
+		"a period":          {period, lagging, false, "True Erased", true, "before 1970-01-01 00:01:00 UTC"},
+		"an earlier cut":    {cut, lagging, false, "False InBackup", true, "Later ones may still be in the backup b"},
+		"a whole backup":    {period, old, false, "False InBackup", false, "the backup b"},
+		"old disks":         {cut, clean, true, "False OnKeptDisks", false, "disks"},
+		"a store fails":     {cut, failed, false, "Unknown CheckFailed", false, "no route"},
+		"no search yet":     {cut, search{}, false, "Unknown NotChecked", false, "not checked"},
+		"another store":     {cut, partly, false, "True Erased", true, "Not checked: another store"},
+		"a silent node":     {model.Retention{Horizon: 50, Silent: true, Obstacles: "Node 2."}, clean, false, "Unknown NotChecked", false, "Node 2."},
+		"a node has a copy": {model.Retention{Horizon: 50, Obstacles: "Node 2."}, clean, false, "False OnNodes", false, "Node 2."},
+		"only a vote":       {model.Retention{PeriodSeconds: 60}, search{}, false, "False NothingDue", false, "Nothing is erased"},
+	} {
+		c := historyErased(tt.voted, tt.found, tt.oldDisks)
+		if c.Status+" "+c.Reason != tt.want || strings.Contains(c.Message, promise) != tt.promises || !strings.Contains(c.Message, tt.says) {
+			t.Errorf("%s: got %+v, want %s with %q", name, c, tt.want, tt.says)
+		}
+	}
+}
+
+func TestSearchNamesABackupUntilItIsDeleted(t *testing.T) {
+	t.Parallel()
+	g := newRig(t, model.BackupPolicy{})
+	m := g.backUp()
+	shows := func(reason, text string) {
+		t.Helper()
+		if g.r.searchDue(g.n) {
+			g.r.searchStores(t.Context(), g.n)
+		}
+		g.r.ReportErasure(&g.n, false)
+		if c := g.n.Condition(model.ConditionHistoryErased); c.Reason != reason || !strings.Contains(c.Message, text) {
+			t.Errorf("got %+v, want %s with %q", c, reason, text)
+		}
+	}
+	shows("", "")
+	g.n.Status.Retention = &model.Retention{Horizon: 5, Erased: 5}
+	shows("InBackup", m.Name)
+	g.must(g.r.DeleteBackup(t.Context(), model.BackupRecord{Share: m.Name}))
+	shows("Erased", "up to transaction 5")
+	g.st.trouble = func() error { return errors.New("no route") }
+	g.now = g.now.Add(surveyEvery)
+	shows("CheckFailed", "no route")
+	g.n.Status.Retention = nil
+	shows("", "")
+}
+
+func TestAMovingHorizonRenewsTheContinuousBackupSeldom(t *testing.T) {
+	t.Parallel()
+	const day = 24 * time.Hour
+	for name, tt := range map[string]struct {
+		voted model.Retention
+		age   time.Duration
+		want  bool
+	}{
+		"a cut":                 {model.Retention{UpTo: 9, Horizon: 9, Pruned: 9}, 0, true},
+		"not pruned yet":        {model.Retention{UpTo: 9, Horizon: 9, Pruned: 7}, day, false},
+		"nothing new":           {model.Retention{PeriodSeconds: 60, Horizon: 5, Pruned: 5}, day, false},
+		"a cut beside a period": {model.Retention{PeriodSeconds: 86400, UpTo: 8, Horizon: 9, Pruned: 9}, 0, true},
+		"a short period":        {model.Retention{PeriodSeconds: 60, Horizon: 9, Pruned: 9}, 59 * time.Minute, false},
+		"before a quarter":      {model.Retention{PeriodSeconds: 28 * 86400, Horizon: 9, Pruned: 9}, 6 * day, false},
+		"after a quarter":       {model.Retention{PeriodSeconds: 28 * 86400, Horizon: 9, Pruned: 9}, 7 * day, true},
+		"years":                 {model.Retention{PeriodSeconds: 3000 * 86400, Horizon: 9, Pruned: 9}, 30 * day, true},
+	} {
+		g := newRig(t, model.BackupPolicy{Continuous: true})
+		g.n.Status.Retention = &tt.voted
+		g.r.changeState(g.n.ID, func(s *backupState) {
+			s.continuous = continuousState{record: model.BackupRecord{Share: "live"}, erased: 5, createdAt: g.now.Add(-tt.age)}
+		})
+		if got := g.r.renewalDue(g.n); got != tt.want {
+			t.Errorf("%s: got %t, want %t", name, got, tt.want)
+		}
+	}
+}

@@ -1,0 +1,72 @@
+package provision
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"synod/internal/managed/model"
+	"synod/internal/managed/provision/backupjob"
+	"synod/internal/managed/provision/driver"
+	"synod/internal/managed/provision/plan"
+)
+
+// observeErasure removes the saved ledger files that the nodes have pruned, and looks for disks that nobody prunes.
+// It only logs a failed removal: the nodes then report the files.
+func (w *worker) observeErasure(ctx context.Context, o *plan.Observed) error {
+	if o.Retention == nil {
+		return nil
+	}
+	local, ok := w.m.o.Driver.(driver.Erasing)
+	if ok && o.Retention.Horizon > 0 {
+		err := local.DropPruned(ctx, w.name)
+		if err != nil {
+			w.logError(ctx, "failed to remove saved ledger files", err)
+		}
+	}
+	// The disks of a deleted network with this name count even if this one continues from them.
+	reason, _, err := w.m.o.Driver.KeptDisks(ctx, w.name, true)
+	o.HasOldDisks = reason != "" || o.SetAside
+	return err
+}
+
+// reportErasure updates the retention in the status, and the condition HistoryErased.
+func (w *worker) reportErasure() {
+	w.net.Status.Retention = w.seen.Retention
+	w.m.backups.ReportErasure(&w.net, w.seen.HasOldDisks)
+}
+
+// checkBackupRelease returns an error if the nodes that would restore a backup cannot read it.
+func (w *worker) checkBackupRelease(s backupjob.Stage) error {
+	err := model.CheckReleaseForPruned(w.targetRelease(), s.Pruned)
+	if err != nil {
+		return &model.Error{Code: model.CodeOperationNotAllowed, Message: err.Error()}
+	}
+	return nil
+}
+
+// stepHorizonBack is the step of a restore that only tells of a backup from before the last move of the horizon.
+const stepHorizonBack = "MoveHorizonBack"
+
+// tellIfHorizonMovesBack records that step. It comes before the restore replaces anything, so the user can still cancel.
+func (w *worker) tellIfHorizonMovesBack(ctx context.Context, s backupjob.Stage) {
+	status, voted := w.net.Status, w.net.Status.Retention.OrZero()
+	isOwn := slices.Contains(slices.Concat(status.OwnServices(), status.Inherited), model.ServiceKey(s.Service))
+	if !isOwn || s.Entries >= voted.RecordedAt {
+		return
+	}
+	message := fmt.Sprintf("the backup is from before the horizon moved to entry %d, so the restore brings back transactions and rows that were erased. "+
+		"Deletions and votes after the backup are lost: repeat them", voted.Horizon)
+	w.recordStep(ctx, plan.Step{Kind: stepHorizonBack, Ordinal: -1}, model.OperationSucceeded, message)
+}
+
+// horizonNote returns what the result of a restore with these steps says of the horizon.
+func horizonNote(steps []model.OperationStep) string {
+	for _, s := range steps {
+		if strings.HasPrefix(s.Name, stepHorizonBack) {
+			return "; " + s.Message
+		}
+	}
+	return ""
+}
