@@ -9,15 +9,12 @@ const HorizonHeader = "x-synod-horizon"
 // Horizon returns the last transaction that the members have let go, or zero. Up to it, reads of the application's past
 // fail with 410 HistoryGone. It only moves forward.
 func (c *Context) Horizon() synod.TxID {
-	if c.node == nil {
-		return synod.TxID{}
-	}
-	// History cannot get this method: programs have their own implementations of it.
-	h, ok := c.node.History().(interface{ Horizon() synod.TxID })
+	// Node cannot get this method: programs have their own implementations of it.
+	n, ok := c.node.(interface{ Horizon() synod.TxID })
 	if !ok {
 		return synod.TxID{}
 	}
-	return h.Horizon()
+	return n.Horizon()
 }
 
 // HistoryGone returns the error for a read of the application's past that reaches down to the horizon.

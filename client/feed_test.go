@@ -74,3 +74,31 @@ func TestAnnouncedEndOfAFeedIsNoOutage(t *testing.T) {
 		}
 	}
 }
+
+func TestFeedSkipsToTheHorizonOnlyIfAsked(t *testing.T) {
+	t.Parallel()
+	s := newService(t)
+	node := s.only("http/1.1", func(w http.ResponseWriter, r *http.Request) {
+		if r.Header.Get("last-event-id") != "2.40" {
+			w.Header().Set(horizonHeader, "2.40")
+			w.WriteHeader(http.StatusGone)
+			return
+		}
+		w.Header().Set("content-type", "text/event-stream")
+		_, _ = io.WriteString(w, "id: 2.41\ndata: {}\n\n")
+	})
+	feed := Feed{Path: "/app/events", FromStart: true}
+	err := s.dial(node.URL).Follow(t.Context(), feed, func(Event) error { return io.EOF })
+	if !strings.Contains(fmt.Sprint(err), "410") {
+		t.Errorf("got %v, want 410", err)
+	}
+	var skipped synod.TxID
+	feed.Gone = func(horizon synod.TxID) error {
+		skipped = horizon
+		return nil
+	}
+	err = s.dial(node.URL).Follow(t.Context(), feed, func(e Event) error { return fmt.Errorf("event %s", e.ID) })
+	if fmt.Sprint(err) != "event 2.41" || skipped.SeqNo != 40 {
+		t.Errorf("got %v after the horizon %s, want the event 2.41 after 2.40", err, skipped)
+	}
+}

@@ -267,11 +267,11 @@ func TestFeedShowsNoLostLedgerBeforeItsSecret(t *testing.T) {
 		h := l.history(reader{hardware: hardware})
 		h.cfg.Hidden, h.cfg.Secrets = func() bool { return true }, secrets.NewChain()
 		h.cfg.Secrets.Set(lost+1, l.secret)
-		if states, err := h.fetchChanges(1, l.last.SeqNo, false); len(states) != 0 || !errors.Is(err, secrets.ErrNoSecret) {
-			t.Errorf("hardware %t, the lost service: got %d entries and %v, want none and ErrNoSecret", hardware, len(states), err)
+		if got, err := h.fetchChanges(1, l.last.SeqNo, false); len(got.states) != 0 || !errors.Is(err, secrets.ErrNoSecret) {
+			t.Errorf("hardware %t, the lost service: got %d entries and %v, want none and ErrNoSecret", hardware, len(got.states), err)
 		}
-		if states, err := h.fetchChanges(lost+1, l.last.SeqNo, false); len(states) != 2*batch || err != nil {
-			t.Errorf("hardware %t, the new service: got %d entries and %v, want %d", hardware, len(states), err, 2*batch)
+		if got, err := h.fetchChanges(lost+1, l.last.SeqNo, false); len(got.states) != 2*batch || err != nil {
+			t.Errorf("hardware %t, the new service: got %d entries and %v, want %d", hardware, len(got.states), err, 2*batch)
 		}
 	}
 }

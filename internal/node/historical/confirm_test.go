@@ -122,12 +122,12 @@ func refusesForgedPast(t *testing.T, newPast func(*testing.T) *past) {
 			return n, err
 		},
 		"public feed": func(p *past) (n int, err error) {
-			states, err := p.fetchChanges(23, 23, false)
-			return len(states), err
+			got, err := p.fetchChanges(23, 23, false)
+			return len(got.states), err
 		},
 		"private feed, when later signatures are read too": func(p *past) (n int, err error) {
-			states, err := p.fetchChanges(23, p.last.SeqNo, true)
-			return len(states), err
+			got, err := p.fetchChanges(23, p.last.SeqNo, true)
+			return len(got.states), err
 		},
 		"index": func(p *past) (n int, err error) {
 			_, err = p.newScanner(22).advance(t.Context(), func(string) bool { return true }, func(scanned) { n++ })

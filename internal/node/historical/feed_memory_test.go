@@ -10,11 +10,11 @@ import (
 
 func TestAFeedWaitsForMemoryBehindItsOwnCaller(t *testing.T) {
 	p := ccfPast(t)
-	states, err := p.fetchChanges(1, p.last.SeqNo, true)
+	got, err := p.fetchChanges(1, p.last.SeqNo, true)
 	if err != nil {
 		t.Fatal(err)
 	}
-	p.feedMemory = newFeedMemory(weightOf(states))
+	p.feedMemory = newFeedMemory(weightOf(got.states))
 	// read reports whether a new feed of the caller has got an event, and calls meanwhile while that is sent.
 	errTold := errors.New("told")
 	read := func(caller string, meanwhile func()) (bool, <-chan struct{}) {

@@ -21,7 +21,7 @@ type horizonRow struct {
 	seqno synod.SeqNo
 }
 
-// Horizon returns the committed horizon, or zero. See app.Context.Horizon.
+// Horizon returns the committed horizon, or zero.
 func (h *History) Horizon() synod.TxID {
 	seqno := h.horizon()
 	if seqno == 0 {

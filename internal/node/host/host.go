@@ -52,6 +52,9 @@ var _ app.Node = (*Host)(nil)
 // History returns the past transactions of the service.
 func (h *Host) History() app.History { return h.Past }
 
+// Horizon returns the committed horizon, or zero. See app.Context.Horizon.
+func (h *Host) Horizon() synod.TxID { return h.Past.Horizon() }
+
 // ID returns the ID of the node.
 func (h *Host) ID() synod.NodeID { return h.NodeID }
 
