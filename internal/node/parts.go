@@ -228,7 +228,7 @@ func (n *Node) makeRetention() {
 	if f := n.initial.File; f != nil && n.ledger.PrunedTo() > 0 {
 		n.snapshots.Protect(f.Name) // newer files may be damaged, and max_snapshots would prefer them
 	}
-	n.retention = retention.NewKeeper(retention.Deps{
+	n.retention = retention.NewKeeper(retention.KeeperDeps{
 		Config:          n.cfg,
 		Log:             n.log,
 		Self:            n.id.Node,

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"synod"
+	"synod/internal/base/backoff"
 	"synod/internal/store/kv"
 	"synod/internal/store/ledger"
 	"synod/internal/store/snapshot"
@@ -118,7 +119,7 @@ func (p *pruner) requestIfNeeded(ctx context.Context, needed bool) {
 	case p.requested.IsZero():
 		p.requested, p.requestPause = time.Now(), time.Second
 	case time.Since(p.requested) >= p.requestPause:
-		p.requested, p.requestPause = time.Now(), min(2*p.requestPause, requestPauseMax)
+		p.requested, p.requestPause = time.Now(), backoff.Next(p.requestPause, time.Second, requestPauseMax)
 		p.Log.WarnIfFailed(ctx, "failed to request a snapshot for retention", p.RequestSnapshot())
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"fmt"
 
 	"synod"
 	"synod/internal/store/kv"
@@ -30,6 +31,11 @@ const endsMax = 256
 
 // count returns the number of kept transactions up to target.
 func (m *mover) count(ctx context.Context, target synod.SeqNo) (uint64, error) {
+	// New nodes check each pruned file by the rows of its ends, so none may be missed. The primary's own disk can lag behind
+	// the commit, and only a later entry tells whether a file has ended.
+	if m.Ledger.Last() <= target {
+		return 0, errors.New("its disk does not have them yet")
+	}
 	c := &m.counter
 	if recorded := m.recordedCount(target); c.upTo < recorded.upTo || c.upTo > target {
 		*c = counter{count: recorded}
@@ -52,16 +58,17 @@ func (m *mover) count(ctx context.Context, target synod.SeqNo) (uint64, error) {
 // countFile counts to the end of the next ledger file, or to target if that comes first.
 func (m *mover) countFile(ctx context.Context, target synod.SeqNo) error {
 	c := &m.counter
-	to, atEnd := target, false
-	if next := m.Ledger.CommittedChunksFrom(c.upTo+1, 1); len(next) == 1 && next[0].End <= target {
-		to, atEnd = next[0].End, true
+	end := m.Ledger.EndOfChunk(c.upTo + 1)
+	if end == 0 {
+		return fmt.Errorf("no ledger file has transaction %d: restore it from another node or a backup", c.upTo+1)
 	}
+	to := min(end, target)
 	kept := c.kept
 	if err := m.History.CountKept(ctx, c.upTo+1, to, func(synod.SeqNo) { kept++ }); err != nil {
 		return err
 	}
 	c.count = count{to, kept}
-	if atEnd {
+	if to == end {
 		c.ends = append(c.ends, c.count)
 	}
 	return nil

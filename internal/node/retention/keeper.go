@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"synod"
+	"synod/internal/base/backoff"
 	"synod/internal/base/ctxtime"
 	"synod/internal/consensus"
 	"synod/internal/node/config"
@@ -23,8 +24,8 @@ import (
 	"synod/internal/store/tables"
 )
 
-// Deps has what the Keeper uses of its node. All fields are required.
-type Deps struct {
+// KeeperDeps has what the Keeper uses of its node. All fields are required.
+type KeeperDeps struct {
 	Config    *config.Config
 	Log       core.Logger
 	Self      synod.NodeID
@@ -54,7 +55,7 @@ type Deps struct {
 
 // Keeper runs the jobs of retention in one node.
 type Keeper struct {
-	Deps
+	KeeperDeps
 	voted chan struct{} // buffer of one: a policy or a horizon was committed
 
 	moveWaits  atomic.Pointer[string] // why the horizon does not move
@@ -63,8 +64,8 @@ type Keeper struct {
 }
 
 // NewKeeper returns a keeper that has erased nothing.
-func NewKeeper(deps Deps) *Keeper {
-	k := &Keeper{Deps: deps, voted: make(chan struct{}, 1)}
+func NewKeeper(deps KeeperDeps) *Keeper {
+	k := &Keeper{KeeperDeps: deps, voted: make(chan struct{}, 1)}
 	k.moveWaits.Store(new(""))
 	k.pruneWaits.Store(new(""))
 	k.files.Store(&files{})
@@ -210,7 +211,7 @@ func (r *retry) note(ctx context.Context, log core.Logger, reason *atomic.Pointe
 	}
 	text := err.Error()
 	reason.Store(&text)
-	r.pause = min(r.pause+r.pause/2+pollEvery/2, retryPauseMax)
+	r.pause = backoff.Next(r.pause, pollEvery/2, retryPauseMax)
 	r.next = time.Now().Add(r.pause)
 	if r.pause == retryPauseMax && text != r.said && ctx.Err() == nil {
 		r.said = text

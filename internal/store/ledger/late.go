@@ -156,6 +156,19 @@ func committedFrom(chunks []*chunk, from synod.SeqNo, limit int) (names []Name) 
 	return names
 }
 
+// EndOfChunk returns the last entry that the chunk with an entry has so far, whatever its name, or 0 if no chunk has the entry.
+func (l *Log) EndOfChunk(seqno synod.SeqNo) synod.SeqNo {
+	l.missing(0) // searches again, if lookEvery has passed
+	l.mu.RLock()
+	defer l.mu.RUnlock()
+	for _, chunks := range [][]*chunk{l.chunks, l.late.chunks} {
+		if i, found := slices.BinarySearchFunc(chunks, seqno, holds); found {
+			return chunks[i].end
+		}
+	}
+	return 0
+}
+
 // CommittedChunk returns the name of the committed chunk with an entry. It does not list all chunks,
 // so it suits callers that ask for one after the other.
 func (l *Log) CommittedChunk(seqno synod.SeqNo) (Name, bool) {
