@@ -101,9 +101,9 @@ and more; at the end that the service comes back, that nothing that was
 confirmed is lost and that reads were linearizable. A seed always gives the same
 run: --seed N --seeds 1 --trace repeats it with a trace. With --life each seed
 is the life of one node from its service's first transaction on, through
-snapshots, rekeys and recoveries, which is killed at a step of its disk, again
-and again: it comes back to the last committed signature or says why not. Exit
-code 1 means that a seed failed.`,
+snapshots, rekeys, prunings and recoveries, which is killed at a step of its
+disk, again and again: it comes back to the last committed signature or says why
+not. Exit code 1 means that a seed failed.`,
 		Example: "  synod sim --seeds 1000 --steps 2000\n  synod sim --life --seeds 10000",
 		Args:    command.Args(cobra.NoArgs),
 	}
@@ -276,6 +276,7 @@ func printSim(p *command.Printer, r *simResult) error {
 			fmt.Fprintf(p.Out, "%d lives in %.1f s, %d failed\n", r.Seeds, r.Seconds, len(r.Failures))
 			fmt.Fprintf(p.Out, "killed %d times; came back by shares %d times, from what was sealed %d times, %d times with a snapshot; said why not %d times\n",
 				l.Kills, l.Recovered, l.Resumed, l.Snapshots, l.Refused)
+			fmt.Fprintf(p.Out, "killed %d times during a pruning; came back %d times from pruned files\n", l.KilledPruning, l.FromPruned)
 			for _, name := range slices.Sorted(maps.Keys(r.Changed)) {
 				c := r.Changed[name]
 				fmt.Fprintf(p.Out, "%s: %d changes, %d detected, %d harmless, %d left a shorter one\n", name, c.Tried, c.Detected, c.Harmless, c.Shorter)

@@ -8,7 +8,9 @@ import (
 	"path/filepath"
 	"time"
 
+	"synod"
 	"synod/internal/store/ledger"
+	"synod/internal/store/snapshot"
 )
 
 // files is what the last pass has found in this node's directories.
@@ -75,10 +77,9 @@ func (p *pruner) pass(ctx context.Context, h horizon) error {
 	if err := p.checkFollowers(h.SeqNo); err != nil {
 		return err
 	}
-	pruneErr := p.Ledger.Prune(ctx, h.SeqNo)
-	copies, err := p.sweep(h)
+	copies, err := Erase(ctx, p.Ledger, p.Snapshots, h.SeqNo, h.at)
 	found.copies = baseNames(copies[:min(len(copies), copiesMax)])
-	if pruneErr == nil && err == nil && len(copies) == 0 {
+	if err == nil && len(copies) == 0 {
 		if found.erased != h {
 			p.Log.Info(ctx, "Pruned the ledger", slog.Uint64("seqno", uint64(h.SeqNo)), slog.String("snapshot", found.base))
 		}
@@ -86,16 +87,24 @@ func (p *pruner) pass(ctx context.Context, h horizon) error {
 		return nil
 	}
 	found.erased = p.stillErased(found.erased)
-	if err := errors.Join(pruneErr, err); err != nil {
+	if err != nil {
 		return fmt.Errorf("prune the ledger up to %d: %w", h.SeqNo, err)
 	}
 	return errCopies
 }
 
+// Erase removes from a node's files what is up to a horizon, and the snapshots from before its record. It returns the
+// files that still have some of it. The caller must have verified and protected a base.
+func Erase(ctx context.Context, log *ledger.Log, dir *snapshot.Dir, upTo, recordedAt synod.SeqNo) (copies []string, err error) {
+	pruneErr := log.Prune(ctx, upTo)
+	copies, err = sweep(log, dir, upTo, recordedAt)
+	return copies, errors.Join(pruneErr, err)
+}
+
 // sweep removes the snapshots and the stray ledger files that have what is below a horizon. It returns those that remain.
-func (p *pruner) sweep(h horizon) ([]string, error) {
-	snapshots, snapshotErr := p.Snapshots.RemoveBefore(h.at)
-	chunks, err := p.Ledger.Sweep(h.SeqNo)
+func sweep(log *ledger.Log, dir *snapshot.Dir, upTo, recordedAt synod.SeqNo) ([]string, error) {
+	snapshots, snapshotErr := dir.RemoveBefore(recordedAt)
+	chunks, err := log.Sweep(upTo)
 	return append(snapshots, chunks...), errors.Join(snapshotErr, err)
 }
 
@@ -104,7 +113,7 @@ func (p *pruner) stillErased(h horizon) horizon {
 	if h.at == 0 {
 		return h
 	}
-	copies, err := p.sweep(h)
+	copies, err := sweep(p.Ledger, p.Snapshots, h.SeqNo, h.at)
 	if err != nil || len(copies) > 0 {
 		return horizon{}
 	}

@@ -1,6 +1,7 @@
 package life
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"slices"
@@ -56,6 +57,9 @@ func (w *world) comeBack() (*service, error) {
 	if err := s.reveal(f, latest); err != nil {
 		return nil, err
 	}
+	if err := s.checkState(); err != nil {
+		return nil, err
+	}
 	return s, s.reopen()
 }
 
@@ -109,10 +113,13 @@ func (s *service) newestSnapshot() (recovery.Begin, *snapshot.File, error) {
 
 // check compares what can be believed with what was promised.
 func (w *world) check(log *ledger.Log, out *recovery.Outcome) error {
-	if log.First() > 1 {
-		return broken("the ledger begins at %d, not at 1", log.First())
+	if log.Oldest() > 1 {
+		return broken("the ledger begins at %d, not at 1", log.Oldest())
 	}
-	got, err := log.Read(1, out.Last.SeqNo, 0)
+	if log.PrunedTo() > 0 {
+		w.result.FromPruned++
+	}
+	got, err := w.readAll(log, out.Last.SeqNo)
 	if err != nil {
 		return w.refused("read the ledger", err)
 	}
@@ -128,6 +135,25 @@ func (w *world) check(log *ledger.Log, out *recovery.Outcome) error {
 	}
 	w.before, w.promised = nil, len(got)
 	w.cfg.Trace("recovered to %s, %d entries", out.Last, len(got))
+	return w.checkErased()
+}
+
+// checkState compares the application's tables with what the recovered entries have written.
+func (s *service) checkState() error {
+	want := map[[2]string][]byte{}
+	for _, raw := range s.w.written {
+		for _, r := range s.w.rows[string(raw)] {
+			want[[2]string{r.table, string(r.key)}] = r.value
+		}
+	}
+	tx := s.store.Begin()
+	defer tx.Release()
+	for at, value := range want {
+		got, found := tx.Get(at[0], []byte(at[1]))
+		if !found || !bytes.Equal(got, value) {
+			return broken("the recovered state lacks what was last written to a row of %s", at[0])
+		}
+	}
 	return nil
 }
 

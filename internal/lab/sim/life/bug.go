@@ -14,15 +14,19 @@ type Bug int
 
 // The mistakes.
 const (
-	NoBug              Bug = iota
-	SkipDirSync            // file names are not synced
-	SkipSync               // writes to the ledger are not synced
-	RenameBeforeData       // a snapshot gets its final name before its content is on disk
-	DeleteBeforeCopy       // an existing file is removed before it is replaced
-	OpenBeforeRename       // a recovered service accepts writes before its files have their final names
-	CommitBeforeAppend     // a transaction counts as committed before it is on disk
-	KeepOldSecret          // the sealed secrets are not updated after a rekey, although the node reports it
-	TrustMemory            // data that was read after a failed sync counts as stored
+	NoBug               Bug = iota
+	SkipDirSync             // file names are not synced
+	SkipSync                // writes to the ledger are not synced
+	RenameBeforeData        // a snapshot gets its final name before its content is on disk
+	DeleteBeforeCopy        // an existing file is removed before it is replaced
+	OpenBeforeRename        // a recovered service accepts writes before its files have their final names
+	CommitBeforeAppend      // a transaction counts as committed before it is on disk
+	KeepOldSecret           // the sealed secrets are not updated after a rekey, although the node reports it
+	TrustMemory             // data that was read after a failed sync counts as stored
+	PruneBeforeSnapshot     // the ledger is pruned while the snapshot is still to come
+	SkipPrunedSync          // a pruned file gets its name before its content is on disk
+	RemoveBeforePruned      // a ledger file is removed before the pruned one has its name
+	KeepWholeFile           // a whole file stays beside the pruned one, although the node reports it as removed
 )
 
 // Bugs has all mistakes by name.
@@ -35,6 +39,10 @@ var Bugs = map[string]Bug{
 	"a transaction is confirmed before it is stored": CommitBeforeAppend,
 	"a rekeyed service is not sealed again":          KeepOldSecret,
 	"what a failed sync left is taken for stored":    TrustMemory,
+	"the ledger is pruned before the snapshot":       PruneBeforeSnapshot,
+	"a pruned file is not synced":                    SkipPrunedSync,
+	"a file goes before its pruned one comes":        RemoveBeforePruned,
+	"a whole file outlasts its pruning":              KeepWholeFile,
 }
 
 // disk is the simulated disk, with a mistake.
@@ -69,8 +77,23 @@ func (d disk) Rename(from, to string) error {
 			return err
 		}
 	}
+	if d.bug == RemoveBeforePruned && isBeingPruned(from) {
+		whole, _, _ := strings.Cut(to, ".pruned")
+		if err := d.Remove(whole + ".committed"); err != nil && !errors.Is(err, fs.ErrNotExist) {
+			return err
+		}
+	}
 	return d.FS.Rename(from, to)
 }
+
+func (d disk) Remove(path string) error {
+	if d.bug == KeepWholeFile && strings.HasPrefix(path, ledgerDir) && strings.HasSuffix(path, ".committed") {
+		return nil
+	}
+	return d.FS.Remove(path)
+}
+
+func isBeingPruned(path string) bool { return strings.Contains(path, ledger.PruningDir) }
 
 type file struct {
 	ledger.File
@@ -91,6 +114,9 @@ func (f file) WriteAt(b []byte, off int64) (int, error) {
 
 func (f file) Sync() error {
 	if f.bug == SkipSync && strings.HasPrefix(f.path, ledgerDir) || f.bug == RenameBeforeData && strings.HasPrefix(f.path, snapshotDir) {
+		return nil
+	}
+	if f.bug == SkipPrunedSync && isBeingPruned(f.path) {
 		return nil
 	}
 	return f.File.Sync()

@@ -36,7 +36,7 @@ type Changed struct {
 // small is what a small service leaves on its disk: three chunks, the last of which
 // is not complete, a rekey and a snapshot.
 func small() (*service, *faultfs.Disk, error) {
-	w := &world{cfg: Config{Seed: 1, Trace: func(string, ...any) {}}, rng: newRand(1), disk: faultfs.New()}
+	w := newWorld(Config{Seed: 1, Trace: func(string, ...any) {}})
 	s, err := w.begin()
 	if err != nil {
 		return nil, nil, err

@@ -41,6 +41,10 @@ type Result struct {
 	Resumed   int // recoveries from sealed secrets
 	Snapshots int // recoveries from a snapshot
 	Refused   int // attempts to use sealed secrets that were correctly refused
+
+	Pruned        int // prunings that have ended
+	KilledPruning int // kills during a pruning
+	FromPruned    int // recoveries from pruned files
 }
 
 // Add adds the counts of another run.
@@ -52,6 +56,9 @@ func (r *Result) Add(o Result) {
 	r.Resumed += o.Resumed
 	r.Snapshots += o.Snapshots
 	r.Refused += o.Refused
+	r.Pruned += o.Pruned
+	r.KilledPruning += o.KilledPruning
+	r.FromPruned += o.FromPruned
 }
 
 // killsMax is how often the node is killed in one life.
@@ -74,6 +81,22 @@ type world struct {
 	secrets  []secrets.Entry
 	snapshot synod.SeqNo  // the newest that was completed; 0 if there is none
 	sealed   *sealedState // nil while nothing need be sealed
+
+	rows     map[string][]row  // what each entry of the application has written, by its bytes
+	horizon  synod.SeqNo       // the newest that was committed
+	erased   synod.SeqNo       // the horizon up to which the node has found no copy; 0 after one was put back
+	erasedAt synod.SeqNo       // the transaction that has recorded it
+	copies   map[string][]byte // whole files from before a pruning, by path
+}
+
+// row is a write of the application.
+type row struct {
+	table      string
+	key, value []byte
+}
+
+func newWorld(cfg Config) *world {
+	return &world{cfg: cfg, rng: newRand(cfg.Seed), disk: faultfs.New(), rows: map[string][]row{}, copies: map[string][]byte{}}
 }
 
 // sealedState is what the node has said that it has sealed.
@@ -88,7 +111,10 @@ func Run(cfg Config) (Result, error) {
 	if cfg.Trace == nil {
 		cfg.Trace = func(string, ...any) {}
 	}
-	w := &world{cfg: cfg, rng: newRand(cfg.Seed), disk: faultfs.New()}
+	if killsEachStep(cfg.Seed) {
+		return killEachStep(cfg)
+	}
+	w := newWorld(cfg)
 	for w.result.Kills < killsMax {
 		w.until, w.broken = 1+w.rng.IntN(90), 0
 		if w.rng.IntN(3) == 0 {
@@ -144,6 +170,11 @@ func (w *world) finish() error {
 	}
 	if err := s.goOn(4); err != nil {
 		return fmt.Errorf("after the recovery: %w", err)
+	}
+	if w.prunes() {
+		if err := s.prune(); err != nil {
+			return fmt.Errorf("after the recovery: %w", err)
+		}
 	}
 	w.result.Entries = len(w.written)
 	return s.close()

@@ -34,7 +34,7 @@ func TestServiceSurvivesACrashAtEachDiskStep(t *testing.T) {
 		all.Add(r)
 	}
 	t.Logf("%+v", all)
-	if *seedFlag == 0 && (all.Recovered == 0 || all.Resumed == 0 || all.Snapshots == 0 || all.Refused == 0 || all.Broken == 0) {
+	if *seedFlag == 0 && (all.Recovered == 0 || all.Resumed == 0 || all.Snapshots == 0 || all.Refused == 0 || all.Broken == 0 || all.KilledPruning == 0 || all.FromPruned == 0) {
 		t.Errorf("something never happened: %+v", all)
 	}
 }

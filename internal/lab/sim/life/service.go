@@ -239,11 +239,10 @@ func (s *service) goOn(steps int) error {
 			err = s.rekey()
 		case r < 9:
 			err = s.takeSnapshot()
+		case s.w.prunes() && s.w.rng.IntN(4) > 0:
+			err = s.prune()
 		default:
-			_, err = s.order([32]byte{}, kv.FlagForceChunk, func(tx *kv.Tx) error { tx.Put("public:chunk", []byte("k"), []byte("v")); return nil })
-			if err == nil {
-				_, err = s.commit()
-			}
+			err = s.endFile()
 		}
 		if err != nil {
 			return err
@@ -257,11 +256,29 @@ func (s *service) write() error {
 	for i := range v {
 		v[i] = byte(s.w.rng.Uint32())
 	}
-	_, err := s.order([32]byte{}, 0, func(tx *kv.Tx) error {
-		tx.Put("private", k, v)
-		tx.Put("public:records", k, v[:len(v)/2])
+	return s.put(0, row{"private", k, v}, row{"public:records", k, v[:len(v)/2]})
+}
+
+// endFile commits a transaction after which the next ledger file begins.
+func (s *service) endFile() error {
+	if err := s.put(kv.FlagForceChunk, row{"public:chunk", []byte("k"), []byte("v")}); err != nil {
+		return err
+	}
+	_, err := s.commit()
+	return err
+}
+
+// put orders a transaction of the application.
+func (s *service) put(flags kv.Flag, rows ...row) error {
+	_, err := s.order([32]byte{}, flags, func(tx *kv.Tx) error {
+		for _, r := range rows {
+			tx.Put(r.table, r.key, r.value)
+		}
 		return nil
 	})
+	if err == nil {
+		s.w.rows[string(s.queue[len(s.queue)-1])] = rows
+	}
 	return err
 }
 
@@ -310,28 +327,36 @@ func (s *service) seal() error {
 	return nil
 }
 
-// takeSnapshot writes the state after a signature, records it and completes it.
 func (s *service) takeSnapshot() error {
+	at, err := s.snapshotInto(s.snaps)
+	if err == nil {
+		s.w.snapshot = at
+	}
+	return err
+}
+
+// snapshotInto writes the state after a signature, records it and completes it.
+func (s *service) snapshotInto(dir *snapshot.Dir) (synod.SeqNo, error) {
 	if _, err := s.commit(); err != nil {
-		return err
+		return 0, err
 	}
 	at := s.store.Tip().SeqNo
 	leaf, err := s.tree.Leaf(at)
 	if err != nil {
-		return err
+		return 0, err
 	}
 	tx, err := s.store.BeginAt(at)
 	if err != nil {
-		return err
+		return 0, err
 	}
 	defer tx.Release()
-	p, err := s.snaps.Write(context.Background(), snapshot.State{Tx: tx, Leaf: leaf, ViewStarts: s.starts, Secrets: s.chain})
+	p, err := dir.Write(context.Background(), snapshot.State{Tx: tx, Leaf: leaf, ViewStarts: s.starts, Secrets: s.chain})
 	if err != nil {
-		return err
+		return 0, err
 	}
 	ws, err := p.Record()
 	if err != nil {
-		return err
+		return 0, err
 	}
 	id, err := s.order(p.Digest, 0, func(tx *kv.Tx) error {
 		row := ws.Maps[0].Writes[0]
@@ -339,24 +364,23 @@ func (s *service) takeSnapshot() error {
 		return nil
 	})
 	if err != nil {
-		return err
+		return 0, err
 	}
 	if err := p.Recorded(id.SeqNo); err != nil {
-		return err
+		return 0, err
 	}
 	sig, err := s.commit()
 	if err != nil {
-		return err
+		return 0, err
 	}
 	text, err := s.receipt(id, p.Digest, sig)
 	if err != nil {
-		return err
+		return 0, err
 	}
 	if _, err := p.Complete(text); err != nil {
-		return err
+		return 0, err
 	}
-	s.w.snapshot = at
-	return nil
+	return at, nil
 }
 
 func (s *service) receipt(id synod.TxID, claims [32]byte, sig *tree.Signature) ([]byte, error) {
