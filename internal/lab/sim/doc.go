@@ -9,10 +9,11 @@
 //
 // Faults are lost messages, partitions, crashes and full disks, while nodes join and retire. No confirmed
 // write may be lost, and all reads must be linearizable. synod sim --seed 1 --trace shows one run.
+// In every seventh seed, the nodes also prune their ledgers.
 //
 // make mutants plants the bugs of testdata/mutants.txtar, and each must be found within 1000 seeds.
 // go test -run TestTranscripts -rewrite rewrites the expected output of the scenarios.
 //
 // The package starts no goroutine. Reading order: world.go, node.go, step.go, fault.go,
-// image.go, check.go, replay.go, end.go.
+// image.go, prune.go, check.go, replay.go, end.go.
 package sim

@@ -301,6 +301,9 @@ func (w *world) inspect(n *node, sure synod.TxID, how ending) error {
 	}
 	for seqno := n.begun + 1; seqno <= min(sure.SeqNo, n.checked); seqno++ {
 		found, err := log.Read(seqno, seqno, 0)
+		if w.isGone(seqno, err) {
+			continue
+		}
 		if err != nil {
 			return err
 		}

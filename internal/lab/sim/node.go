@@ -97,7 +97,7 @@ func (w *world) make(name uint64, source *node) error {
 		SignatureTxCount: 20, SignatureDelay: 10 * tick, Quiet: tick, Hold: w.hold(),
 		Logger: slog.New(slog.DiscardHandler), Now: func() time.Time { return w.now.Add(n.ahead) },
 	}
-	cfg.Machine.SnapshotEvery(snapshotEvery)
+	cfg.Machine.SnapshotEvery(w.snapshotDistance())
 	n.machine = cfg.Machine
 	start := &consensus.Start{Configuration: consensus.Founding(1)}
 	switch {

@@ -36,9 +36,10 @@ func TestSeedsKeepInvariants(t *testing.T) {
 		all.Writes += r.Writes
 		all.Lost += r.Lost
 		all.Reads += r.Reads
+		all.Prunings += r.Prunings
 	}
 	t.Logf("%+v", all)
-	if all.Lost == 0 || all.Snapshots == 0 || all.Reads == 0 {
+	if all.Lost == 0 || all.Snapshots == 0 || all.Reads == 0 || all.Prunings == 0 {
 		t.Error("the seeds do not do what they should")
 	}
 }

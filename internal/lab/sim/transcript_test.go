@@ -127,12 +127,13 @@ var commands = map[string]command{
 		}
 		return nil
 	},
-	// write node=N [n=1]
+	// write node=N [n=1] [padding=0]
 	"write": func(s *script, t *testing.T, d *datadriven.TestData) error {
-		n, times := s.node(t, d), 1
+		n, times, padding := s.node(t, d), 1, 0
 		d.MaybeScanArgs(t, "n", &times)
+		d.MaybeScanArgs(t, "padding", &padding)
 		for range times {
-			id, err := n.put([]byte("k"), []byte(strconv.Itoa(s.client.wrote+1)))
+			id, err := n.put([]byte("k"), []byte(strconv.Itoa(s.client.wrote+1)+strings.Repeat(" ", padding)))
 			if err != nil {
 				fmt.Fprintf(&s.out, "%s\n", err)
 				return nil
@@ -178,6 +179,14 @@ var commands = map[string]command{
 		return s.make(name, source)
 	},
 	"crash": func(s *script, t *testing.T, d *datadriven.TestData) error { return s.lose(s.node(t, d), killed) },
+	// prune: the nodes drop the entries up to the leader's snapshot
+	"prune": func(s *script, t *testing.T, d *datadriven.TestData) error {
+		err := s.prune()
+		for _, n := range s.alive() {
+			fmt.Fprintf(&s.out, "%d: pruned up to %d\n", n.name, n.log.PrunedTo())
+		}
+		return err
+	},
 	// transfer node=N: it hands over
 	"transfer": func(s *script, t *testing.T, d *datadriven.TestData) error {
 		s.node(t, d).HandOver()

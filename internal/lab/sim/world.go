@@ -41,6 +41,7 @@ type Result struct {
 	Lost      int // number of accepted writes that were lost with the leader
 	Reads     int // number of completed reads
 	CatchUps  int // how often a node resumed from a snapshot
+	Prunings  int // how often a node pruned its ledger
 	// ReadReplicaReads is the part of Reads that read replicas served.
 	ReadReplicaReads int
 	// Digest is a checksum over all sent messages.
@@ -66,6 +67,7 @@ type world struct {
 	client   client
 	seen     seen
 	log      *replay // of what is committed
+	base     *image  // the snapshot up to which nodes may prune; nil if there is none
 	result   Result
 
 	// A script says how nodes begin, and its clocks do not drift.
@@ -116,6 +118,12 @@ func (w *world) run() error {
 			return fmt.Errorf("step %d: %w", i, err)
 		}
 		if err := w.check(); err != nil {
+			return fmt.Errorf("step %d: %w", i, err)
+		}
+		if !w.prunes() || i%pruneEvery != 0 {
+			continue
+		}
+		if err := w.prune(); err != nil {
 			return fmt.Errorf("step %d: %w", i, err)
 		}
 	}
