@@ -27,6 +27,8 @@ const (
 	retentionBinds = "Once something is deleted, nodes of 0.5.0 and earlier can no longer join, so there is no rollback to them. CCF's tools cannot read pruned files."
 )
 
+const periodBegins = "But nodes count only the time during which a period has been in force, so older transactions can stay for up to a whole period from now."
+
 // FromNode is FromService with what only /node shows: the retention in force, and the times of transactions.
 func FromNode(ctx context.Context, cl *client.Client) (*State, error) {
 	s, err := FromService(ctx, cl.Governance)
@@ -86,8 +88,8 @@ func writtenRetention(tx *kv.Tx) (policy tables.RetentionPolicy) {
 func retentionWarnings(ctx context.Context, cl *client.Client, policy tables.RetentionPolicy) (sentences []string) {
 	if policy.PeriodSeconds > 0 {
 		edge := time.Unix(time.Now().Unix()-policy.PeriodSeconds, 0)
-		sentences = append(sentences, fmt.Sprintf("From now on, nodes delete all transactions of applications that are older than %s. Today, that means those before %s.",
-			words.Period(policy.PeriodSeconds), words.Instant(edge)))
+		sentences = append(sentences, fmt.Sprintf("Nodes delete all transactions of applications that are older than %s. Today, that means those before %s. %s",
+			words.Period(policy.PeriodSeconds), words.Instant(edge), periodBegins))
 	}
 	if policy.UpTo > 0 {
 		sentences = append(sentences, fmt.Sprintf("Nodes delete all transactions of applications up to %d. %s", policy.UpTo, dateOf(ctx, cl, policy.UpTo)))

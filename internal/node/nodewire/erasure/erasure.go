@@ -126,7 +126,7 @@ func (r *Report) Policy() string {
 	case r.PeriodSeconds > 0:
 		return "Transactions go after " + words.Period(r.PeriodSeconds) + "."
 	case r.UpTo > r.Horizon:
-		return fmt.Sprintf("Transactions up to %d will go.", r.UpTo)
+		return fmt.Sprintf("Members have voted to let transactions up to %d go.", r.UpTo)
 	}
 	return "No more will go without a vote."
 }

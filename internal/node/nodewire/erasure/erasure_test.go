@@ -43,7 +43,7 @@ func TestReportBeforeTheFirstMove(t *testing.T) {
 	}
 	voted := &nodewire.Retention{UpTo: 7, Waiting: "node 2 is of an earlier release"}
 	got = erasure.Of([]erasure.Node{{Name: "node 1", Responded: true, Retention: voted}})
-	const want = "Nothing is erased yet. Retention waits on node 1: node 2 is of an earlier release. Transactions up to 7 will go."
+	const want = "Nothing is erased yet. Retention waits on node 1: node 2 is of an earlier release. Members have voted to let transactions up to 7 go."
 	if got.String() != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
