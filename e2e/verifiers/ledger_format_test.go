@@ -82,10 +82,59 @@ func (e entry) numbered(seqno int) entry {
 type chunk struct {
 	name    string
 	entries []entry
+
+	// Only a pruned file has these. It may lack its first entry.
+	start, prunedTo int
+	view            []byte
 }
 
-func (c *chunk) first() int { return c.entries[0].seqno() }
-func (c *chunk) last() int  { return c.first() + len(c.entries) - 1 }
+func (c *chunk) first() int { return cmp.Or(c.start, c.entries[0].seqno()) }
+
+func (c *chunk) last() int {
+	if c.prunedTo != 0 {
+		return c.entries[len(c.entries)-1].seqno()
+	}
+	return c.first() + len(c.entries) - 1
+}
+
+// isKept reports whether an entry writes a table of the service itself. No payment of these tests names one.
+func (e entry) isKept() bool {
+	return bytes.Contains(e.tables(), []byte("public:ccf.")) || bytes.Contains(e.tables(), []byte("public:synod."))
+}
+
+// prune removes the application's entries up to one from a whole file.
+func (c *chunk) prune(upTo int) {
+	first, last := c.first(), c.last()
+	if upTo < first {
+		return
+	}
+	c.start, c.prunedTo, c.view = first, min(upTo, last), c.entries[0][viewAt:publicSizeAt]
+	c.name = fmt.Sprintf("ledger_%d-%d.pruned_%d", first, last, c.prunedTo)
+	c.entries = slices.DeleteFunc(c.entries, func(e entry) bool { return e.seqno() <= upTo && !e.isKept() })
+}
+
+const prunedMagic = "SYNODPR1"
+
+// prunedBytes returns a pruned file. It ends with the offset and the number of each entry, and their count.
+func (c *chunk) prunedBytes() []byte {
+	data := append([]byte(prunedMagic), c.view...)
+	var table []byte
+	for _, e := range c.entries {
+		table = slices.Concat(table, bytesOf(len(data), 4), bytesOf(e.seqno()-c.start, 4))
+		data = append(data, e...)
+	}
+	return slices.Concat(data, table, bytesOf(len(c.entries), 4))
+}
+
+// entriesIn returns the bytes of a file's entries, and notes what a pruned file says besides.
+func (c *chunk) entriesIn(data []byte) []byte {
+	if !bytes.HasPrefix(data, []byte(prunedMagic)) {
+		return data[8:cmp.Or(number(data[:8]), len(data))]
+	}
+	_, _ = fmt.Sscanf(c.name, "ledger_%d-%d.pruned_%d", &c.start, new(int), &c.prunedTo) // a renamed file lacks the last
+	c.view = data[8:12]
+	return data[12 : len(data)-4-8*number(data[len(data)-4:])]
+}
 
 // commit and open give the file the name that a node would give it.
 func (c *chunk) commit() { c.name = fmt.Sprintf("ledger_%d-%d.committed", c.first(), c.last()) }
@@ -100,7 +149,7 @@ func parseLedger(all files) (l ledger) {
 			continue
 		}
 		c := &chunk{name: name}
-		rest := data[8:cmp.Or(number(data[:8]), len(data))]
+		rest := c.entriesIn(data)
 		for len(rest) > 0 {
 			size := headerSize + number(rest[sizeAt:headerSize])
 			c.entries = append(c.entries, slices.Clone(rest[:size]))
@@ -115,6 +164,10 @@ func parseLedger(all files) (l ledger) {
 func (l ledger) files() files {
 	all := files{}
 	for _, c := range l {
+		if c.prunedTo != 0 {
+			all[c.name] = c.prunedBytes()
+			continue
+		}
 		data := make([]byte, 8)
 		var offsets []byte
 		for _, e := range c.entries {
@@ -173,8 +226,13 @@ func (l ledger) signedFrom(first int, copied ledger) (seqno int) {
 	for _, e := range copied.entries() {
 		present[string(e)] = true
 	}
+	prunedTo := 0
+	for _, c := range copied {
+		prunedTo = max(prunedTo, c.prunedTo)
+	}
 	for _, e := range l.entries()[first-1:] {
-		if !present[string(e)] {
+		mayBeGone := e.seqno() <= prunedTo && !e.isKept()
+		if !present[string(e)] && !mayBeGone {
 			break
 		}
 		if e.isSignature() {

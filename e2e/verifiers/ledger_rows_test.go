@@ -23,6 +23,9 @@ func ledgerRows() []row {
 		{name: "ledger export", kind: ledgerKind, run: ledgerExport},
 		{name: "ledger show", kind: ledgerKind, run: ledgerShow},
 		{name: "ledger download", kind: ledgerKind, run: ledgerDownload},
+		{name: "ledger verify, pruned", kind: prunedKind, run: ledgerVerify},
+		{name: "ledger verify --governance, pruned", kind: prunedKind, run: ledgerGovernance, costly: true},
+		{name: "ledger export, pruned", kind: prunedKind, run: ledgerExport},
 		{name: "proposal diff --ledger", kind: ledgerKind, run: proposalDiff},
 		{name: "app rollback --list", kind: ledgerKind, run: appHistory},
 		{name: "app rollback --out", kind: ledgerKind, run: appRollback, options: map[string]string{"--to": "4.9999"}},
@@ -44,6 +47,10 @@ func (c *cell) claimSummary(text string, value any) {
 	c.claim("signature", at(value, "good"))
 	for _, s := range listAt(value, "services") {
 		c.claim("key", at(s, "key_id"))
+	}
+	isPruned := strings.Contains(text, "retention has removed")
+	if isPruned != (at(value, "pruned") != nil) || (c.column == honest && isPruned != (c.row.kind == prunedKind)) {
+		c.fault("text and JSON do not both say whether they rely on the service's record")
 	}
 	if at(value, "last") != at(value, "good") && !strings.Contains(text, "unsigned") {
 		c.fault("the text does not mention the unsigned entries")

@@ -18,6 +18,7 @@ func portalRows() []row {
 		{name: "verify.html COSE receipt", kind: coseReceiptKind, run: pageReceipt, costly: true},
 		{name: "verify.html entry", kind: savedEntryKind, run: pageReceipt, costly: true},
 		{name: "verify.html ledger", kind: ledgerKind, run: pageLedger, costly: true, options: map[string]string{"Expected transaction": "4.9999"}},
+		{name: "verify.html ledger, pruned", kind: prunedKind, run: pageLedger, costly: true},
 		{name: "verify.html archive", kind: ledgerKind, run: pageArchive, costly: true},
 		{name: "verify.html audit record", kind: recordKind, run: pageRecord, costly: true, audit: true},
 	}
@@ -75,6 +76,9 @@ func (c *cell) claimLedgerResult(text string) {
 	c.signed = c.owner.ledger.signedIn(parseLedger(c.files))
 	c.claimWhole()
 	c.claimNamedKey(text)
+	if c.column == honest && c.row.kind == prunedKind && !strings.Contains(text, "rests on the service") {
+		c.fault("the page does not say that it relies on the service's record")
+	}
 	c.claimAll("entries", `(?m)^(\d+) entries`, text)
 	c.claimAll("signature", `valid up to (\d+\.\d+)`, text)
 }

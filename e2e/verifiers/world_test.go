@@ -40,6 +40,7 @@ type world struct {
 	server harness.Server
 	bank   *service // a public ledger that was recovered once
 	other  *service // a public ledger that nobody should mistake for bank
+	vault  *service // a public ledger that was recovered, and then pruned
 	shop   *service // runs JavaScript, which a ledger does not
 
 	auditLog          auditLog
@@ -73,6 +74,8 @@ type service struct {
 	olderComplete  []byte    // a complete export that that identity has signed
 	lostComplete   []byte    // one with the dropped payment
 	bothComplete   []byte    // olderComplete, extended after the recovery
+
+	horizon int // of retention
 
 	entries  []string // their transactions
 	payments []payment
@@ -121,6 +124,9 @@ func newWorld(t *testing.T, b build, seed uint64) *world {
 	w.other.complete = w.exportCompletely(t, w.other, "complete.jsonl")
 	w.work(t, w.other, 7)
 	w.collect(t, w.other)
+
+	w.vault = w.create(t, "vault", "--kind", "ledger", "--ledger-type", "public")
+	w.retain(t, w.vault)
 
 	w.shop = w.create(t, "shop", "--app-type", "customImage")
 	w.synod(t, w.shop.asMember("app", "deploy", checkout().writeTo(w.home, "checkout"))...)
