@@ -276,9 +276,9 @@ const attemptsMax = 4
 func (d *ledgerCopy) completeFiles(ctx context.Context, isEmpty bool) error {
 	for attempt := 1; ; attempt++ {
 		name, err := d.chunk(ctx)
-		// A node that prunes a file gives it another name and other bytes.
-		isReplaced := errors.As(err, new(download.MismatchError)) || (isNotFound(err) && name.Committed)
-		if isReplaced && attempt < attemptsMax {
+		// A node that prunes a file gives it another name and other bytes, perhaps just after a redirect to it.
+		mayBeReplaced := errors.As(err, new(download.MismatchError)) || (isNotFound(err) && (name.Committed || d.base.prunedTo > 0))
+		if mayBeReplaced && attempt < attemptsMax {
 			continue
 		}
 		if wire := (*synod.Error)(nil); errors.As(err, &wire) && wire.Status == http.StatusNotFound && wire.Code == synod.CodeResourceNotFound {
