@@ -10,6 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"synod"
 	"synod/client"
 	"synod/internal/base/hint"
 	"synod/internal/cli/command"
@@ -159,19 +160,19 @@ func (s *survey) askService(parent context.Context) error {
 		defer stop()
 		cl.Close() // a node that has lost its primary fails the next request of each open session
 	}
-	s.note("lost keys", s.readMargins(ctx))
-	s.note("seats", s.readSeats(ctx))
+	s.read(ctx, "lost keys", s.readMargins)
+	s.read(ctx, "seats", s.readSeats)
 	s.readTasks(ctx)
-	s.note("expiry", s.readExpiry(ctx, network))
-	s.note("expiry of users", s.readEnding(ctx))
-	s.note("firmware", s.readFirmware(ctx))
-	s.note("keepers", s.readKeepers(ctx))
+	s.read(ctx, "expiry", func(ctx context.Context) error { return s.readExpiry(ctx, network) })
+	s.read(ctx, "expiry of users", s.readEnding)
+	s.read(ctx, "firmware", s.readFirmware)
+	s.read(ctx, "keepers", s.readKeepers)
 	if err == nil && s.showsNews && s.report.Seats == nil { // the lines on seats say who can read
 		s.report.Readers = ask.QuickWith(ctx, cl).Summary()
 	}
-	s.note("history", s.readHistory(ctx))
-	s.note("retention", s.readRetention(ctx))
-	s.note("upgrade steps", s.readUpgradeSteps(ctx))
+	s.read(ctx, "history", s.readHistory)
+	s.read(ctx, "retention", s.readRetention)
+	s.read(ctx, "upgrade steps", s.readUpgradeSteps)
 	s.note("changes", s.readNews(ctx)) // late, because after months the node has much ledger to read
 	// The news may have used up the time.
 	last, stopLast := command.WithTimeout(parent, s.conn.Timeout/10)
@@ -194,6 +195,20 @@ func (s *survey) explainRefusal(ctx context.Context, node *client.Client, err er
 	s.report.Health = unverified
 	s.note(aboutTasks, s.readRecovery(ctx, node))
 	return err
+}
+
+// read runs one check. A node that loses its primary in the middle of the survey fails the next request of each open
+// session. The check then runs once more, in a new session.
+func (s *survey) read(ctx context.Context, what string, check func(context.Context) error) {
+	report, remedies := s.report, s.remedies
+	err := check(ctx)
+	refused, ok := errors.AsType[*synod.Error](err)
+	if ok && refused.Code == synod.CodeSessionConsistencyLost {
+		s.report, s.remedies = report, remedies
+		s.client.Close()
+		err = check(ctx)
+	}
+	s.note(what, err)
 }
 
 // note records a check that has failed.
