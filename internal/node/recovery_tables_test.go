@@ -65,6 +65,7 @@ var afterRecovery = map[string]string{
 	tables.LedgerSignatures:     inDigest,
 	tables.BoundShares:          inDigest,
 	tables.Seats:                inDigest,
+	tables.Retention:            inDigest,
 	tables.CCFSealedKeys:        inDigest,
 
 	tables.Nodes:                   replacedByRecovery,
@@ -107,6 +108,9 @@ var afterRecovery = map[string]string{
 	tables.IndexBlocks:              "nodes read its blocks only from the ledger, by their digests",
 	tables.ListSegments:             "a forged row only hides a vote, which members' checks take for a doubt, and which an audit finds",
 	tables.ListBlocks:               "nodes read its blocks only from the ledger, by their digests",
+	tables.Horizon:                  "a forged row only deletes old transactions, behind a snapshot, and an audit finds it",
+	tables.KeptCounts:               "a forged row only hides a vote in a pruned file; the threat model names the limit",
+	tables.RetentionClock:           "a forged row only shortens the period, as a host's clocks can",
 	tables.Notes:                    "no node acts on it, and readers check members' signatures",
 	tables.CIKeys:                   "such a key signs only notes, and the member's signature is checked at each use",
 	tables.CCFSnapshotStatus:        "only CCF's nodes use it",

@@ -107,7 +107,7 @@ func TestVoteCannotCutWhatComesAfterIt(t *testing.T) {
 	before := s.put(r, 1, "before")
 	s.voteForCut(1 << 40)
 	after := s.put(r, 2, "after")
-	if state := s.awaitErased(r, before.SeqNo); state.Horizon >= after.SeqNo {
+	if state := s.awaitErased(r, before.SeqNo); state.Horizon >= after.SeqNo || state.UpTo != state.Horizon {
 		t.Errorf("%+v, but %d came after the vote", state, after.SeqNo)
 	}
 }

@@ -134,6 +134,9 @@ type horizon struct {
 
 func (r rows) voted() bool { return r.policyAt != 0 || r.horizon.at != 0 }
 
+// cut returns the transaction that members have named, or 0. They cannot have meant one that did not exist at their vote.
+func (r rows) cut() synod.SeqNo { return min(r.policy.UpTo, max(r.policyAt, 1)-1) }
+
 func readRows(tx *kv.Tx) rows {
 	var r rows
 	r.policy, r.policyAt = unit[tables.RetentionPolicy](tx, tables.Retention)
@@ -182,7 +185,7 @@ func (k *Keeper) Status() *nodewire.Retention {
 		return nil
 	}
 	return &nodewire.Retention{
-		PeriodSeconds: now.policy.PeriodSeconds, UpTo: now.policy.UpTo,
+		PeriodSeconds: now.policy.PeriodSeconds, UpTo: now.cut(),
 		Horizon: now.horizon.SeqNo, HorizonTime: now.horizon.Time, RecordedAt: now.horizon.at,
 		Snapshot: files.base, Erased: files.erased.SeqNo, ErasedTime: files.erased.Time, Copies: files.copies,
 		Waiting: cmp.Or(*k.pruneWaits.Load(), *k.moveWaits.Load()),

@@ -25,38 +25,32 @@ var errOvertaken = errors.New("the policy or the primary has changed while the h
 
 func (m *mover) step(ctx context.Context, now rows) {
 	role := m.Replica.Role()
-	cut, aged := m.targets(now)
-	target := max(cut, aged)
+	target := max(now.cut(), m.aged(now))
 	switch {
 	case !role.Leading || target <= now.horizon.SeqNo:
 		m.note(ctx, m.Log, &m.moveWaits, nil)
 	case m.due():
-		m.note(ctx, m.Log, &m.moveWaits, m.move(ctx, now, role.View, target, cut > now.horizon.SeqNo))
+		m.note(ctx, m.Log, &m.moveWaits, m.move(ctx, now, role.View, target))
 	}
 }
 
-// targets returns up to where the vote for one cut, and the period, let transactions go.
-func (m *mover) targets(now rows) (cut, aged synod.SeqNo) {
-	if now.policyAt == 0 {
-		return 0, 0
-	}
-	// Members cannot have meant transactions that did not exist at their vote.
-	cut = min(now.policy.UpTo, now.policyAt-1)
+// aged returns up to where the period lets transactions go, or 0.
+func (m *mover) aged(now rows) synod.SeqNo {
 	if now.policy.PeriodSeconds <= 0 {
-		return cut, 0
+		return 0
 	}
 	tx := m.beginCommitted()
 	defer tx.Release()
 	passed := passedMarks(tx, now.policy.PeriodSeconds, tables.TimeMark{Time: time.Now().Unix(), Running: now.running})
 	if len(passed) == 0 {
-		return cut, 0
+		return 0
 	}
-	return cut, passed[len(passed)-1]
+	return passed[len(passed)-1]
 }
 
 // move records a new horizon. Each move costs a snapshot, and its own transactions age too. So unless members have
 // named the target, an idle service does not move: there must be a transaction that goes.
-func (m *mover) move(ctx context.Context, now rows, view synod.View, target synod.SeqNo, named bool) error {
+func (m *mover) move(ctx context.Context, now rows, view synod.View, target synod.SeqNo) error {
 	if err := m.checkReleases(m.Roster.Following(), now); err != nil {
 		return err
 	}
@@ -64,7 +58,8 @@ func (m *mover) move(ctx context.Context, now rows, view synod.View, target syno
 	if err != nil {
 		return fmt.Errorf("the primary cannot count the transactions that stay, up to %d: %w", target, err)
 	}
-	if kept-now.horizon.Kept == uint64(target-now.horizon.SeqNo) && !named {
+	allStay := kept-now.horizon.Kept == uint64(target-now.horizon.SeqNo)
+	if allStay && now.cut() <= now.horizon.SeqNo {
 		return nil
 	}
 	if err := m.checkFollowers(target); err != nil {
