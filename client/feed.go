@@ -44,9 +44,9 @@ type Feed struct {
 	// Strict makes Follow return an error where it would wait for a corrected application: if the response
 	// is no feed, or if the service keeps ending the feed before the same event.
 	Strict bool
-	// Gone lets Follow go on after the horizon, if the members have let the next transactions go. It is called first,
-	// and its error ends Follow. Without it, Follow returns 410 HistoryGone.
-	Gone func(horizon synod.TxID) error
+	// SkipGone lets Follow go on after the horizon, if the members have let the next transactions go. It reports
+	// that in an event with Skipped. Otherwise Follow returns 410 HistoryGone.
+	SkipGone bool
 }
 
 // following is a feed through all its connections. Since is its present position.
@@ -59,6 +59,8 @@ type following struct {
 type Event struct {
 	ID   synod.TxID
 	Data json.RawMessage
+	// Skipped says that any events up to ID are lost. There is no Data then. See Feed.SkipGone.
+	Skipped bool
 }
 
 // Change is the Data of an event, unless the application defines its own.
@@ -143,7 +145,7 @@ func (c *Client) followOnce(ctx context.Context, f *following, tell func(Event) 
 		if err != nil {
 			return err
 		}
-		return f.refused(&Response{Status: resp.StatusCode, Header: resp.Header, Body: body})
+		return f.refused(&Response{Status: resp.StatusCode, Header: resp.Header, Body: body}, tell)
 	}
 	isFeed := strings.HasPrefix(resp.Header.Get("content-type"), "text/event-stream")
 	if f.Strict && !isFeed {
@@ -161,12 +163,12 @@ func (c *Client) followOnce(ctx context.Context, f *following, tell func(Event) 
 var errSkipped = errors.New("the feed has skipped to the horizon")
 
 // refused returns the error of a response, or moves the position to the horizon if the caller allows that.
-func (f *following) refused(resp *Response) error {
+func (f *following) refused(resp *Response, tell func(Event) error) error {
 	horizon, err := synod.ParseTxID(resp.Header.Get(horizonHeader))
-	if f.Gone == nil || resp.Status != http.StatusGone || err != nil || horizon.SeqNo <= f.Since.SeqNo {
+	if !f.SkipGone || resp.Status != http.StatusGone || err != nil || horizon.SeqNo <= f.Since.SeqNo {
 		return errorOf(resp)
 	}
-	err = f.Gone(horizon)
+	err = tell(Event{ID: horizon, Skipped: true})
 	if err != nil {
 		return &tellError{err}
 	}

@@ -92,12 +92,15 @@ func TestFeedSkipsToTheHorizonOnlyIfAsked(t *testing.T) {
 	if !strings.Contains(fmt.Sprint(err), "410") {
 		t.Errorf("got %v, want 410", err)
 	}
+	feed.SkipGone = true
 	var skipped synod.TxID
-	feed.Gone = func(horizon synod.TxID) error {
-		skipped = horizon
-		return nil
-	}
-	err = s.dial(node.URL).Follow(t.Context(), feed, func(e Event) error { return fmt.Errorf("event %s", e.ID) })
+	err = s.dial(node.URL).Follow(t.Context(), feed, func(e Event) error {
+		if e.Skipped {
+			skipped = e.ID
+			return nil
+		}
+		return fmt.Errorf("event %s", e.ID)
+	})
 	if fmt.Sprint(err) != "event 2.41" || skipped.SeqNo != 40 {
 		t.Errorf("got %v after the horizon %s, want the event 2.41 after 2.40", err, skipped)
 	}

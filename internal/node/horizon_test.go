@@ -327,8 +327,11 @@ func TestPastOfAnApplicationEndsAtTheHorizon(t *testing.T) {
 					}
 				}
 				first := errors.New("the first event")
-				feed := client.Feed{Path: "/app/feed", FromStart: true, Gone: func(synod.TxID) error { return nil }}
+				feed := client.Feed{Path: "/app/feed", FromStart: true, SkipGone: true}
 				err := s.dial(nil).Follow(t.Context(), feed, func(e client.Event) error {
+					if e.Skipped {
+						return nil
+					}
 					if e.ID.SeqNo <= horizon.SeqNo || e.ID.SeqNo > horizon.SeqNo+4 {
 						t.Errorf("the feed goes on with %s, want the first write after %s", e.ID, horizon)
 					}

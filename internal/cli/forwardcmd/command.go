@@ -93,7 +93,7 @@ func (given *flags) prepare(cmd *cobra.Command, feed string, f *forwarder) error
 	}
 	f.Path = feed
 	if given.skipGone {
-		f.Gone = f.warnOfGone
+		f.Skipped = f.warnOfGone
 	}
 	f.Checkpoint, err = openCheckpoint(f.env.State(), given.checkpoint, delivery.Route{
 		Feed: sha256hex.Sum([]byte(feed)), Caller: sha256hex.Sum(f.user.PublicKey), Receiver: sha256hex.Sum([]byte(f.Receiver.URL)),

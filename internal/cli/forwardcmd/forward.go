@@ -58,9 +58,8 @@ func (f *forwarder) print(event synod.TxID, webhookID string) error {
 	return err
 }
 
-func (f *forwarder) warnOfGone(horizon synod.TxID) error {
+func (f *forwarder) warnOfGone(horizon synod.TxID) {
 	command.Warn(f.env, "any events since %s and up to %s are skipped: the service no longer has them", f.Checkpoint.Position(), horizon)
-	return nil
 }
 
 // explain says what a failure means for the receiver, and how to go on.

@@ -21,8 +21,8 @@ type Forwarder struct {
 	Checkpoint *Checkpoint
 	// Delivered is called when the checkpoint has passed an event. Its error ends Run.
 	Delivered func(event synod.TxID, webhookID string) error
-	// Gone allows to skip the events that the members have let go. See client.Feed.
-	Gone func(horizon synod.TxID) error
+	// Skipped is called before the checkpoint passes events that the members have let go. Without it, Run ends there.
+	Skipped func(horizon synod.TxID)
 
 	service *client.Service
 }
@@ -33,7 +33,7 @@ type Connector = func(context.Context, ...client.Option) (*client.Service, error
 // Run delivers events until ctx ends, or until a person has to act.
 func (f *Forwarder) Run(ctx context.Context) error {
 	for {
-		feed := client.Feed{Path: f.Path, Since: f.Checkpoint.After, FromStart: true, Positions: true, Strict: true, Gone: f.Gone}
+		feed := client.Feed{Path: f.Path, Since: f.Checkpoint.After, FromStart: true, Positions: true, Strict: true, SkipGone: f.Skipped != nil}
 		err := f.service.Follow(ctx, feed, func(e client.Event) error { return f.forward(ctx, e) })
 		if !errors.Is(err, errReopen) {
 			return err
@@ -75,6 +75,9 @@ func (f *Forwarder) forward(ctx context.Context, e client.Event) error {
 	state, err := f.stateWith(ctx, e.ID)
 	if err != nil {
 		return err
+	}
+	if e.Skipped {
+		f.Skipped(e.ID)
 	}
 	if e.Data == nil {
 		return f.Checkpoint.save(e.ID, state)
