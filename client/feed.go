@@ -90,8 +90,6 @@ func (c *Client) Follow(ctx context.Context, f Feed, tell func(Event) error) err
 		switch {
 		case ctx.Err() != nil:
 			return ctx.Err()
-		case errors.Is(err, errSkipped): // no pause, because the horizon moves on
-			continue
 		case errors.As(err, &told):
 			return told.err
 		case errors.As(err, &wire) && wire.Status != http.StatusServiceUnavailable:
@@ -111,6 +109,15 @@ func (e *tellError) Unwrap() error { return e.err }
 
 // followOnce follows a feed on one connection. It records the last event in f.
 func (c *Client) followOnce(ctx context.Context, f *following, tell func(Event) error) error {
+	for {
+		err := c.requestFeed(ctx, f, tell)
+		if !errors.Is(err, errSkipped) { // a skip is no outage, and a pause would let the horizon move on
+			return err
+		}
+	}
+}
+
+func (c *Client) requestFeed(ctx context.Context, f *following, tell func(Event) error) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	silence := time.AfterFunc(silenceMax, cancel)
