@@ -98,13 +98,9 @@ func (d *ledgerCopy) fetchSnapshot(ctx context.Context, path, dir string) error 
 	if err != nil {
 		return err
 	}
-	f, err := os.OpenFile(partial, os.O_RDWR|os.O_CREATE, 0o600) //nolint:gosec // the user names the directory, and name has only numbers and fixed words
-	if err != nil {
-		return err
-	}
 	// Some interfaces leave out the last byte of a range.
-	err = d.fillFrom(ctx, f, remoteFile{path: path, name: name.String(), nameHeader: snapshotNameHeader, size: size, extra: 1})
-	err = errors.Join(err, f.Close())
+	from := remoteFile{path: path, name: name.String(), nameHeader: snapshotNameHeader, size: size, extra: 1}
+	err = wholefile.InPlace(partial, os.O_RDWR, 0o600, func(f *os.File) error { return d.fillFrom(ctx, f, from) })
 	if errors.As(err, new(*unsynced)) {
 		err = errors.Join(err, os.Remove(partial))
 	}
