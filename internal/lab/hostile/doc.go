@@ -73,6 +73,13 @@
 // In TestHostCannotInventVotes, the host has the key of a service on hardware, and stands between a keeper and
 // a node. It invents, replays and exchanges ballots and their effects. The keeper must follow none of them.
 //
+// # Retention
+//
+// In TestHostCannotAbuseRetention, members vote for cuts, and the host keeps every file that goes. It shows an auditor
+// pruned files without a vote, and recovers from such files or from the whole ones. The audit must refuse its copies,
+// a recovered node must report the file, and no read of the history may return a value from before the horizon.
+// The true files must pass, and the state must stay. Each service has one node, and the host fetches no files from it.
+//
 // # Running a search
 //
 // make hostile plays many seeds. On a busy machine, pass -wait-limit 2s, to make in HOSTILE_FLAGS. This
@@ -142,4 +149,9 @@
 //	impostor_recording_test.go  the true history, and the recoveries after it
 //	impostor_lies_test.go       the transactions that the host invents
 //	impostor_node_test.go       its responses
+//
+// For retention:
+//
+//	retention_test.go        the plans, what members do, and the oracle
+//	retention_moves_test.go  what the host does with the files
 package hostile

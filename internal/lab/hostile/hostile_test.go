@@ -36,7 +36,7 @@ var (
 	traced    = flag.Bool("moves", false, "log the moves of every seed, and their results")
 )
 
-// search is one of the six searches.
+// search is one of the seven searches.
 type search struct {
 	test, mutants string // the names of its test, and of its file with mutants
 	describe      func(game) string
@@ -86,7 +86,7 @@ type game struct {
 
 func mutants(t *testing.T) []mutant {
 	return slices.Concat(custodySearch.readMutants(t), productSearch.readMutants(t), consentSearch.readMutants(t),
-		keeperSearch.readMutants(t), seatSearch.readMutants(t), impostorSearch.readMutants(t))
+		keeperSearch.readMutants(t), seatSearch.readMutants(t), impostorSearch.readMutants(t), retentionSearch.readMutants(t))
 }
 
 func (s search) readMutants(t *testing.T) (list []mutant) {
