@@ -228,26 +228,43 @@ func (n *Node) makeRetention() {
 	if f := n.initial.File; f != nil && n.ledger.PrunedTo() > 0 {
 		n.snapshots.Protect(f.Name) // newer files may be damaged, and max_snapshots would prefer them
 	}
-	n.retention = retention.NewKeeper(retention.KeeperDeps{
+	clock := &retention.Clock{ClockDeps: retention.ClockDeps{
+		Log:      n.log,
+		Store:    n.store,
+		Replica:  n.replica,
+		Transact: n.transact,
+	}}
+	mover := &retention.Mover{MoverDeps: retention.MoverDeps{
+		Log:      n.log,
+		Self:     n.id.Node,
+		Store:    n.store,
+		Ledger:   n.ledger,
+		History:  n.history,
+		Replica:  n.replica,
+		Transact: n.transact,
+		Roster:   n.roster,
+		Prunes:   n.peers.Links.Prunes,
+		Forget:   n.forgetUpTo,
+	}}
+	pruner := retention.NewPruner(retention.PrunerDeps{
 		Config:          n.cfg,
 		Log:             n.log,
-		Self:            n.id.Node,
 		Service:         n.service,
 		Origin:          n.origin,
-		State:           n.life.State,
 		Store:           n.store,
 		Ledger:          n.ledger,
 		Snapshots:       n.snapshots,
 		Secrets:         n.gate.LedgerSecrets(),
 		History:         n.history,
 		Replica:         n.replica,
-		Transact:        n.transact,
 		Roster:          n.roster,
-		Authenticated:   n.gate.Authenticated,
-		Prunes:          n.peers.Links.Prunes,
-		Forget:          n.forgetUpTo,
 		FetchSnapshot:   n.copier.FetchForRetention,
 		RequestSnapshot: n.snapshotter.Request,
+	})
+	n.retention = retention.NewKeeper(clock, mover, pruner, retention.KeeperDeps{
+		State:         n.life.State,
+		Store:         n.store,
+		Authenticated: n.gate.Authenticated,
 	})
 }
 

@@ -26,7 +26,7 @@ const requestPauseMax = time.Hour
 // findBase verifies the newest snapshots until one can be the base, and protects it from max_snapshots. It must not be
 // older than the horizon's record, or it would have what should go. It must be of the present identity: after a
 // recovery, the snapshot from which the node began stays protected until then.
-func (p *pruner) findBase(ctx context.Context, h horizon) (ledger.SnapshotName, error) {
+func (p *Pruner) findBase(ctx context.Context, h horizon) (ledger.SnapshotName, error) {
 	oldest := max(h.at, synod.SeqNo(p.Origin.Load()))
 	base, faulty, err := p.newestValid(ctx, oldest)
 	if err != nil && !p.Replica.Role().Leading {
@@ -44,7 +44,7 @@ func (p *pruner) findBase(ctx context.Context, h horizon) (ledger.SnapshotName, 
 }
 
 // newestValid returns the newest snapshot of the main directory that passes check. faulty reports that a newer one has failed.
-func (p *pruner) newestValid(ctx context.Context, oldest synod.SeqNo) (name ledger.SnapshotName, faulty bool, err error) {
+func (p *Pruner) newestValid(ctx context.Context, oldest synod.SeqNo) (name ledger.SnapshotName, faulty bool, err error) {
 	errUnfit := errors.New("not a candidate")
 	f, refused, err := p.Snapshots.Newest(func(f *snapshot.File) error {
 		if f.ReadOnly || f.Name.SeqNo < oldest || f.Name.Evidence > p.Store.Compacted().SeqNo {
@@ -74,7 +74,7 @@ func (p *pruner) newestValid(ctx context.Context, oldest synod.SeqNo) (name ledg
 
 // check decrypts and reads a whole snapshot. A former node has the service key and earlier ledger secrets, and can make
 // a snapshot that passes this. So the committed ledger must record its digest too.
-func (p *pruner) check(ctx context.Context, f *snapshot.File) error {
+func (p *Pruner) check(ctx context.Context, f *snapshot.File) error {
 	trust := snapshot.Trust{Service: []byte(p.Service.PEM()), Name: f.Name}
 	proof, err := snapshot.Check(untilDone{ctx, f}, f.Size, trust, p.Secrets)
 	if err != nil {
@@ -112,7 +112,7 @@ func (u untilDone) ReadAt(p []byte, off int64) (int, error) {
 
 // requestIfNeeded asks for a new snapshot if one has been needed for a while. A move makes its own snapshot due, but an
 // election or a full disk can lose it, and the file can be damaged later.
-func (p *pruner) requestIfNeeded(ctx context.Context, needed bool) {
+func (p *Pruner) requestIfNeeded(ctx context.Context, needed bool) {
 	switch {
 	case !needed:
 		p.requested, p.requestPause = time.Time{}, 0

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"synod"
+	"synod/internal/consensus"
 	"synod/internal/node/core"
 	"synod/internal/store/kv"
 	"synod/internal/store/tables"
@@ -28,14 +29,22 @@ const (
 func tickOf(period int64) int64 { return min(max(period/stepsInPeriod, 1), tickMax) }
 func markOf(period int64) int64 { return min(max(period/stepsInPeriod, 1), markMax) }
 
-// clock writes the running time and the marks. Followers watch the time too, so that an election does not begin a new tick.
-type clock struct {
-	*Keeper
+// Clock writes the running time and the marks. Followers watch the time too, so that an election does not begin a new tick.
+type Clock struct {
+	ClockDeps
 	seenAt synod.SeqNo // version of the running time
 	since  time.Time   // when this node first saw that version
 }
 
-func (c *clock) step(ctx context.Context, now rows) {
+// ClockDeps has what the Clock uses of its node. All fields are required.
+type ClockDeps struct {
+	Log      core.Logger
+	Store    *kv.Store
+	Replica  *consensus.Replica
+	Transact core.Transact
+}
+
+func (c *Clock) step(ctx context.Context, now rows) {
 	period := now.policy.PeriodSeconds
 	if period <= 0 {
 		c.since = time.Time{}

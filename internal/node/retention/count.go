@@ -30,7 +30,7 @@ type counter struct {
 const endsMax = 256
 
 // count returns the number of kept transactions up to target.
-func (m *mover) count(ctx context.Context, target synod.SeqNo) (uint64, error) {
+func (m *Mover) count(ctx context.Context, target synod.SeqNo) (uint64, error) {
 	// New nodes check each pruned file by the rows of its ends, so none may be missed. The primary's own disk can lag behind
 	// the commit, and only a later entry tells whether a file has ended.
 	if m.Ledger.Last() <= target {
@@ -56,7 +56,7 @@ func (m *mover) count(ctx context.Context, target synod.SeqNo) (uint64, error) {
 }
 
 // countFile counts to the end of the next ledger file, or to target if that comes first.
-func (m *mover) countFile(ctx context.Context, target synod.SeqNo) error {
+func (m *Mover) countFile(ctx context.Context, target synod.SeqNo) error {
 	c := &m.counter
 	end := m.Ledger.EndOfChunk(c.upTo + 1)
 	if end == 0 {
@@ -75,8 +75,8 @@ func (m *mover) countFile(ctx context.Context, target synod.SeqNo) error {
 }
 
 // recordedCount returns the last committed row up to a seqno. Each horizon has one.
-func (k *Keeper) recordedCount(upTo synod.SeqNo) (last count) {
-	tx := k.beginCommitted()
+func (m *Mover) recordedCount(upTo synod.SeqNo) (last count) {
+	tx := beginCommitted(m.Store)
 	defer tx.Release()
 	tx.RangeReverse(tables.KeptCounts, nil, tables.SeqNoKey(upTo+1), func(key, value []byte) bool {
 		seqno, ok := parseKey(key)

@@ -8,38 +8,59 @@ import (
 	"time"
 
 	"synod"
+	"synod/internal/consensus"
 	"synod/internal/node/core"
+	"synod/internal/node/historical"
 	"synod/internal/store/kv"
+	"synod/internal/store/ledger"
 	"synod/internal/store/tables"
 )
 
-// mover moves the horizon while this node is the primary.
-type mover struct {
-	*Keeper
+// Mover moves the horizon while this node is the primary.
+type Mover struct {
+	MoverDeps
 	retry
+	waits   reason
 	counter counter
+}
+
+// MoverDeps has what the Mover uses of its node. All fields are required.
+type MoverDeps struct {
+	Log      core.Logger
+	Self     synod.NodeID
+	Store    *kv.Store
+	Ledger   *ledger.Log
+	History  *historical.History
+	Replica  *consensus.Replica
+	Transact core.Transact
+	Roster   *core.Roster
+
+	// Prunes reports whether another node has shown that its release knows the horizon.
+	Prunes func(synod.NodeID) bool
+	// Forget orders transactions that remove from the state what other parts have derived from transactions up to a seqno.
+	Forget func(context.Context, synod.SeqNo) error
 }
 
 // errOvertaken is the error for a move whose reason has gone while it was prepared.
 var errOvertaken = errors.New("the policy or the primary has changed while the horizon was about to move")
 
-func (m *mover) step(ctx context.Context, now rows) {
+func (m *Mover) step(ctx context.Context, now rows) {
 	role := m.Replica.Role()
 	target := max(now.cut(), m.aged(now))
 	switch {
 	case !role.Leading || target <= now.horizon.SeqNo:
-		m.note(ctx, m.Log, &m.moveWaits, nil)
+		m.note(ctx, m.Log, &m.waits, nil)
 	case m.due():
-		m.note(ctx, m.Log, &m.moveWaits, m.move(ctx, now, role.View, target))
+		m.note(ctx, m.Log, &m.waits, m.move(ctx, now, role.View, target))
 	}
 }
 
 // aged returns up to where the period lets transactions go, or 0.
-func (m *mover) aged(now rows) synod.SeqNo {
+func (m *Mover) aged(now rows) synod.SeqNo {
 	if now.policy.PeriodSeconds <= 0 {
 		return 0
 	}
-	tx := m.beginCommitted()
+	tx := beginCommitted(m.Store)
 	defer tx.Release()
 	passed := passedMarks(tx, now.policy.PeriodSeconds, tables.TimeMark{Time: time.Now().Unix(), Running: now.running})
 	if len(passed) == 0 {
@@ -50,7 +71,7 @@ func (m *mover) aged(now rows) synod.SeqNo {
 
 // move records a new horizon. Each move costs a snapshot, and its own transactions age too. So unless members have
 // named the target, an idle service does not move: there must be a transaction that goes.
-func (m *mover) move(ctx context.Context, now rows, view synod.View, target synod.SeqNo) error {
+func (m *Mover) move(ctx context.Context, now rows, view synod.View, target synod.SeqNo) error {
 	if err := m.checkReleases(m.Roster.Following(), now); err != nil {
 		return err
 	}
@@ -62,7 +83,7 @@ func (m *mover) move(ctx context.Context, now rows, view synod.View, target syno
 	if allStay && now.cut() <= now.horizon.SeqNo {
 		return nil
 	}
-	if err := m.checkFollowers(target); err != nil {
+	if err := checkFollowers(m.Replica, m.Roster, target); err != nil {
 		return err
 	}
 	signed, err := m.History.SignatureTime(ctx, target)
@@ -77,7 +98,7 @@ func (m *mover) move(ctx context.Context, now rows, view synod.View, target syno
 }
 
 // record writes a horizon, and makes a snapshot due. Its reads make the transaction conflict with a vote that comes in between.
-func (m *mover) record(ctx context.Context, tx *kv.Tx, was rows, view synod.View, record tables.HorizonRecord) error {
+func (m *Mover) record(ctx context.Context, tx *kv.Tx, was rows, view synod.View, record tables.HorizonRecord) error {
 	tip := readRows(tx)
 	if tip.horizon.at != was.horizon.at {
 		return nil // the last move is not committed yet
@@ -107,7 +128,7 @@ func trustedNodes(tx *kv.Tx) (ids []synod.NodeID) {
 
 // checkReleases holds back the first move for a node of an earlier release, which would go on serving the old
 // transactions. Afterwards no such node can join, so a node that is down does not hold back later moves.
-func (m *mover) checkReleases(nodes []synod.NodeID, now rows) error {
+func (m *Mover) checkReleases(nodes []synod.NodeID, now rows) error {
 	for _, id := range nodes {
 		if now.horizon.at == 0 && id != m.Self && !m.Prunes(id) {
 			return fmt.Errorf("node %s runs an earlier release, or was never reached: replace or remove it", id)
@@ -118,10 +139,10 @@ func (m *mover) checkReleases(nodes []synod.NodeID, now rows) error {
 
 // checkFollowers holds back the primary for a node that is reading transactions up to a seqno. On hardware, a node that
 // finds them gone has to be replaced. Nobody waits for a node that is away.
-func (k *Keeper) checkFollowers(upTo synod.SeqNo) error {
-	for name, peer := range k.Replica.Peers().Peers {
+func checkFollowers(replica *consensus.Replica, roster *core.Roster, upTo synod.SeqNo) error {
+	for name, peer := range replica.Peers().Peers {
 		if peer.Active && peer.Match < upTo {
-			id, _ := k.Roster.ByRaftID(name)
+			id, _ := roster.ByRaftID(name)
 			return fmt.Errorf("node %s does not have the transactions up to %d yet: wait for it, or remove it", id, upTo)
 		}
 	}

@@ -6,10 +6,18 @@ import (
 	"fmt"
 	"log/slog"
 	"path/filepath"
+	"sync/atomic"
 	"time"
 
 	"synod"
+	"synod/internal/consensus"
+	"synod/internal/node/config"
+	"synod/internal/node/core"
+	"synod/internal/node/custody"
+	"synod/internal/node/historical"
+	"synod/internal/store/kv"
 	"synod/internal/store/ledger"
+	"synod/internal/store/secrets"
 	"synod/internal/store/snapshot"
 )
 
@@ -29,18 +37,47 @@ const (
 	restMax    = 24 * time.Hour
 )
 
-// pruner makes this node's files follow the committed horizon.
-type pruner struct {
-	*Keeper
+// Pruner makes this node's files follow the committed horizon.
+type Pruner struct {
+	PrunerDeps
 	retry
-	seen horizon // by the last pass
+	waits reason
+	files atomic.Pointer[files]
+	seen  horizon // by the last pass
 
 	reported     ledger.SnapshotName // in the last warning
 	requested    time.Time           // see requestIfNeeded
 	requestPause time.Duration
 }
 
-func (p *pruner) step(ctx context.Context, now rows) {
+// PrunerDeps has what the Pruner uses of its node. All fields are required.
+type PrunerDeps struct {
+	Config    *config.Config
+	Log       core.Logger
+	Service   *custody.Service
+	Origin    *core.Origin
+	Store     *kv.Store
+	Ledger    *ledger.Log
+	Snapshots *snapshot.Dir
+	Secrets   *secrets.Chain
+	History   *historical.History
+	Replica   *consensus.Replica
+	Roster    *core.Roster
+
+	// FetchSnapshot fetches a snapshot of the primary that is at least as new as a seqno.
+	FetchSnapshot func(context.Context, synod.SeqNo) error
+	// RequestSnapshot makes a snapshot due on the primary, unless one is being written.
+	RequestSnapshot func() error
+}
+
+// NewPruner returns a pruner that has erased nothing.
+func NewPruner(deps PrunerDeps) *Pruner {
+	p := &Pruner{PrunerDeps: deps}
+	p.files.Store(&files{})
+	return p
+}
+
+func (p *Pruner) step(ctx context.Context, now rows) {
 	if now.horizon != p.seen {
 		p.seen, p.retry = now.horizon, retry{}
 	}
@@ -50,7 +87,7 @@ func (p *pruner) step(ctx context.Context, now rows) {
 	began := time.Now()
 	err := p.pass(ctx, now.horizon)
 	took := time.Since(began)
-	p.note(ctx, p.Log, &p.pruneWaits, err)
+	p.note(ctx, p.Log, &p.waits, err)
 	if err == nil {
 		p.next = time.Now().Add(max(min(restFactor*took, restMax), p.Config.FilesCleanup.Interval))
 	}
@@ -64,7 +101,7 @@ func (p *pruner) step(ctx context.Context, now rows) {
 var errCopies = errors.New("files that this node may not remove still have old transactions or deleted rows: remove them, after you have checked that they are not needed")
 
 // pass verifies the base, and then removes all that is below a horizon.
-func (p *pruner) pass(ctx context.Context, h horizon) error {
+func (p *Pruner) pass(ctx context.Context, h horizon) error {
 	found := *p.files.Load()
 	defer func() { p.files.Store(&found) }()
 	base, err := p.findBase(ctx, h)
@@ -74,7 +111,7 @@ func (p *pruner) pass(ctx context.Context, h horizon) error {
 		return err
 	}
 	found.base = base.String()
-	if err := p.checkFollowers(h.SeqNo); err != nil {
+	if err := checkFollowers(p.Replica, p.Roster, h.SeqNo); err != nil {
 		return err
 	}
 	copies, err := Erase(ctx, p.Ledger, p.Snapshots, h.SeqNo, h.at)
@@ -109,7 +146,7 @@ func sweep(log *ledger.Log, dir *snapshot.Dir, upTo, recordedAt synod.SeqNo) ([]
 }
 
 // stillErased returns an earlier horizon if the copies that were found do not reach below it, and otherwise none.
-func (p *pruner) stillErased(h horizon) horizon {
+func (p *Pruner) stillErased(h horizon) horizon {
 	if h.at == 0 {
 		return h
 	}
