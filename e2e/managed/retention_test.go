@@ -169,6 +169,7 @@ func TestRetentionErasesDeletedValuesAndKeepsTheRest(t *testing.T) {
 	cut := w.note("DELETE", "early")
 	w.endFiles("net1", m, 1)
 	first := w.backup("net1")
+	testkit.NoError(t, w.driver.SaveLedger(t.Context(), "net1", 0)) // nodes read these files, and may not remove them
 	w.wantMarks(s, "early", "late", "live")
 	if n := w.network("net1"); n.Status.Retention != nil || condition(n, model.ConditionHistoryErased) != "" {
 		t.Errorf("got %+v without a vote", n.Status)
@@ -186,7 +187,9 @@ func TestRetentionErasesDeletedValuesAndKeepsTheRest(t *testing.T) {
 		t.Errorf("the status has named %q, want %s and the first continuous backup", got, first.Share)
 	}
 	w.wantMarks(s, "late", "live")
-	testkit.Must(w.manager.Backups().VerifyBackup(t.Context(), second, nil))
+	for _, name := range []string{second.Share, continuous} {
+		testkit.Must(w.manager.Backups().VerifyBackup(t.Context(), model.BackupRecord{Share: name}, nil))
+	}
 
 	t.Log("a period: a node joins, and the power fails twice, while the horizon moves")
 	deletion := w.note("DELETE", "late")
@@ -226,6 +229,13 @@ func TestRetentionErasesDeletedValuesAndKeepsTheRest(t *testing.T) {
 	other.note("PUT", "new")
 	other.backup("net1")
 	other.wantMarks(s, "live", "new")
+
+	t.Log("it resumes from sealed secrets, with a second power cut in between")
+	other.allowResume(other.user("net1", m), 1)
+	other.powerCut()
+	other.cutAfter(plan.StepStart, 1)
+	other.awaitNewNodes(1)
+	other.wantNotes("live", "new")
 
 	t.Log("a restore from before a cut says so")
 	before := other.backup("net1")

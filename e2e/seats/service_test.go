@@ -92,12 +92,17 @@ var proposalID = regexp.MustCompile(`"proposalId": "([0-9a-f]{64})"`)
 // pass lets Alice run a command that proposes, and Bob and Carol vote.
 func (w *world) pass(command string) {
 	w.t.Helper()
+	w.passBy(command, w.bob, w.carol)
+}
+
+func (w *world) passBy(command string, voters ...*machine) {
+	w.t.Helper()
 	out, _ := w.alice.try(command + " -o json")
 	id := proposalID.FindStringSubmatch(out)
 	if id == nil {
 		w.t.Fatalf("%s has made no proposal: %s", command, out)
 	}
-	for _, m := range []*machine{w.bob, w.carol} {
+	for _, m := range voters {
 		out, _ = m.try(fmt.Sprintf("synod proposal vote %s --as %s --policy trust.json --url %s", id[1], m.name, m.url()))
 		if strings.Contains(out, "Accepted") {
 			return

@@ -239,7 +239,7 @@ func TestABackupUnderAnotherNameIsDamaged(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for name, text := range map[string]string{"noise": "{", "renamed": `{"format":1,"name":"b"}`, "later": `{"format":3,"name":"later"}`} {
+	for name, text := range map[string]string{"noise": "{", "renamed": `{"format":1,"name":"b"}`, "later": `{"format":4,"name":"later"}`} {
 		store(t, st, name+"/manifest.json", []byte(text))
 		if _, err := Read(t.Context(), st, name); !errors.Is(err, ErrDamaged) || !strings.Contains(err.Error(), name) {
 			t.Errorf("%s: got %v, want ErrDamaged with the name", name, err)
@@ -289,8 +289,8 @@ func TestInvalidManifestsAreRefused(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	store(t, st, "b/manifest.json", []byte(`{"format":3,"name":"b"}`))
-	if _, err := Read(t.Context(), st, "b"); err == nil || !strings.Contains(err.Error(), "format 3") {
+	store(t, st, "b/manifest.json", []byte(`{"format":4,"name":"b"}`))
+	if _, err := Read(t.Context(), st, "b"); err == nil || !strings.Contains(err.Error(), "format 4") {
 		t.Errorf("format: %v", err)
 	}
 	for _, name := range []string{"", "..", "a/b", ".hidden", strings.Repeat("x", 200)} {

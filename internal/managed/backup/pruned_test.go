@@ -4,11 +4,15 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/johannesboyne/gofakes3"
+	"github.com/johannesboyne/gofakes3/backend/s3mem"
 
 	"synod"
 	"synod/internal/lab/testkit"
@@ -113,6 +117,32 @@ func TestPrunedFilesReplaceSharedOnesAndTheOldOnesGoWithTheirLastBackup(t *testi
 	testkit.NoError(t, st.Delete(t.Context(), running.key()))
 	n.wantRemains(st, 100, "")
 	intact(t, st, "third")
+}
+
+func TestBucketKeepsADeletedBackupAsAnEarlierVersion(t *testing.T) {
+	t.Parallel()
+	for _, versioning := range []gofakes3.VersioningStatus{gofakes3.VersioningNone, gofakes3.VersioningEnabled} {
+		backend := s3mem.New()
+		testkit.NoError(t, backend.CreateBucket("networks"))
+		if versioning == gofakes3.VersioningEnabled {
+			testkit.NoError(t, backend.SetVersioningConfiguration("networks", gofakes3.VersioningConfiguration{Status: versioning}))
+		}
+		server := httptest.NewServer(gofakes3.New(backend).Server())
+		defer server.Close()
+		st := testkit.Must(OpenS3(S3{
+			Endpoint: strings.TrimPrefix(server.URL, "http://"), Plain: true, Bucket: "networks", Region: "us-east-1", AccessKey: "key", SecretKey: "a secret",
+		}))
+		n := newPruningNode(t)
+		first := testkit.Must(n.create(st, "first", nil))
+		n.prune(100)
+		testkit.Must(n.create(st, "second", first))
+		mustDelete(t, st, "first")
+		if versioning == gofakes3.VersioningEnabled {
+			n.wantRemains(st, 0, "the deleted backup first")
+		} else {
+			n.wantRemains(st, 100, "")
+		}
+	}
 }
 
 func TestBackupOfPrunedFilesFailsWithoutTheirSnapshot(t *testing.T) {

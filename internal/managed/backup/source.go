@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"io/fs"
 	"iter"
@@ -76,7 +77,14 @@ func (d Dirs) Snapshot(context.Context) (*SourceFile, error) {
 }
 
 func fileAt(path string, info fs.FileInfo) SourceFile {
-	return SourceFile{Name: info.Name(), SizeBytes: info.Size(), open: func(context.Context, io.Writer) (*os.File, error) { return os.Open(path) }} //nolint:gosec // the caller names its own files
+	open := func(context.Context, io.Writer) (*os.File, error) {
+		f, err := os.Open(path) //nolint:gosec // the caller names its own files
+		if errors.Is(err, fs.ErrNotExist) {
+			return nil, fmt.Errorf("%w: %w", ErrChanged, err)
+		}
+		return f, err
+	}
+	return SourceFile{Name: info.Name(), SizeBytes: info.Size(), open: open}
 }
 
 // eachFile calls visit for each regular file of the directories. It skips missing directories, and

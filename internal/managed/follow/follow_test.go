@@ -21,8 +21,8 @@ func TestFilesContinueAnIndexWithoutAGap(t *testing.T) {
 		"a torn file":              {[]synod.SeqNo{5, 9}, []synod.SeqNo{5}},
 	} {
 		var got []synod.SeqNo
-		for _, start := range Files(files, func() synod.SeqNo { return c.next[len(got)] }) {
-			got = append(got, start)
+		for _, name := range Files(files, func() synod.SeqNo { return c.next[len(got)] }) {
+			got = append(got, name.Start)
 		}
 		if !slices.Equal(got, c.want) {
 			t.Errorf("%s: got the files from %v, want %v", name, got, c.want)

@@ -31,10 +31,14 @@ func (w *worker) observeErasure(ctx context.Context, o *plan.Observed) error {
 	return err
 }
 
-// reportErasure updates the retention in the status, and the condition HistoryErased.
-func (w *worker) reportErasure() {
-	w.net.Status.Retention = w.seen.Retention
-	w.m.backups.ReportErasure(&w.net, w.seen.HasOldDisks)
+// recordRetention keeps the observed retention in the status, and judges the wanted release by it.
+func (w *worker) recordRetention(o *plan.Observed) {
+	w.net.Status.Retention = o.Retention
+	o.TargetTooOld = ""
+	err := model.CheckReleaseForPruned(o.Target, o.Retention.OrZero().Horizon)
+	if err != nil {
+		o.TargetTooOld = err.Error()
+	}
 }
 
 // checkBackupRelease returns an error if the nodes that would restore a backup cannot read it.

@@ -32,6 +32,7 @@ func (w *worker) observe(ctx context.Context) error {
 	}
 	o.OpenRefused, o.SetAside, o.NotJoined = w.openRefused, w.net.Status.SetAside, w.notJoined
 	o.Retention = w.net.Status.Retention
+	w.recordRetention(o)
 	o.HasOldDisks = true // until the driver has told
 	if w.m.o.LogExport != nil {
 		o.ExportsLogs, o.LogsError = true, w.m.o.LogExport(w.id.Name)
@@ -93,6 +94,7 @@ func (w *worker) observe(ctx context.Context) error {
 		}
 		w.watcher.ReadCertificates(ctx, o)
 		w.watcher.ReadHistory(ctx, o)
+		w.recordRetention(o)
 		w.recordShare(ctx, c)
 		if err := w.watcher.ReadMembers(ctx, c, o); err != nil {
 			return err

@@ -57,7 +57,7 @@ func (w *worker) reportStatus(ctx context.Context, steps []plan.Step) {
 	w.reportReboot(steps)
 	w.logHost(ctx)
 	w.m.backups.Report(&w.net)
-	w.reportErasure()
+	w.m.backups.ReportErasure(&w.net, o.HasOldDisks)
 	if o.Service.Known && !o.Restoring {
 		w.m.backups.DropStage(ctx, w.id)
 	}

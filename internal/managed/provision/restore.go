@@ -137,8 +137,8 @@ func (w *worker) adoptBackup(ctx context.Context) error {
 	status.PreviousIdentities = mergeIdentities(status.PreviousIdentities, s.Previous)
 	status.ServiceCertificate, status.ServiceStatus, status.Nodes = s.Service, "", nil
 	status.RestoredBy = w.op.ID
-	w.seen.Retention = nil // the restored service tells its own
-	w.reportErasure()
+	status.Retention = nil // the restored service tells its own
+	w.m.backups.ReportErasure(&w.net, true)
 	return w.putStatus(ctx)
 }
 

@@ -1,13 +1,19 @@
 package backupjob
 
 import (
+	"context"
 	"errors"
+	"io"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
 
+	"synod/internal/lab/testkit"
 	"synod/internal/managed/backup"
 	"synod/internal/managed/model"
+	"synod/internal/store/ledger/ledgertest"
 )
 
 func TestHistoryErasedNeverClaimsMoreThanIsKnown(t *testing.T) {
@@ -72,6 +78,52 @@ func TestSearchNamesABackupUntilItIsDeleted(t *testing.T) {
 	shows("CheckFailed", "no route")
 	g.n.Status.Retention = nil
 	shows("", "")
+}
+
+// pruningDisk is the disk of a node that prunes its ledger.
+type pruningDisk struct {
+	stopped
+	snapshots string
+}
+
+func (d *pruningDisk) Files(string, []int) backup.Dirs {
+	return backup.Dirs{Ledgers: []string{d.dir}, Snapshots: []string{d.snapshots}}
+}
+
+// interruptedStore calls beforePut once, before it stores a pruned file.
+type interruptedStore struct {
+	backup.Store
+	beforePut func()
+}
+
+func (s *interruptedStore) Put(ctx context.Context, key string, r io.ReaderAt, size int64) error {
+	if strings.Contains(key, ".pruned_") && s.beforePut != nil {
+		s.beforePut()
+		s.beforePut = nil
+	}
+	return s.Store.Put(ctx, key, r, size)
+}
+
+func TestBackupOutlastsANodeThatPrunesMeanwhile(t *testing.T) {
+	t.Parallel()
+	const testdata, snapshot = "../../../store/ledger/testdata/", "snapshot_145_146.committed"
+	g := newRig(t, model.BackupPolicy{})
+	disk := &pruningDisk{stopped{dir: t.TempDir()}, t.TempDir()}
+	g.must(os.CopyFS(disk.dir, os.DirFS(testdata+"ledger")))
+	g.r.o.Driver = disk
+	g.n.Status.ServiceCertificate = backup.OpenService(t.Context(), disk.dir)
+	g.run(g.operation())
+
+	g.must(os.WriteFile(filepath.Join(disk.snapshots, snapshot), testkit.Must(os.ReadFile(testdata+"snapshots/"+snapshot)), 0o600))
+	g.must(ledgertest.Prune(disk.dir, 40))
+	g.n.Status.Retention = &model.Retention{Horizon: 40, Pruned: 40}
+	g.st.Store = &interruptedStore{g.st.Store, func() { g.must(ledgertest.Prune(disk.dir, 100)) }}
+	g.now = g.now.Add(time.Minute)
+	m := testkit.Must(backup.Read(t.Context(), g.st, g.run(g.operation())))
+	if m.Pruned != 100 || m.Erased.SeqNo != 40 {
+		t.Errorf("got %+v, want the later files, and the erasure that the node has reported", m)
+	}
+	g.must(backup.WriteTar(t.Context(), g.st, m, io.Discard))
 }
 
 func TestAMovingHorizonRenewsTheContinuousBackupSeldom(t *testing.T) {

@@ -157,7 +157,7 @@ func (p *planner) start(reason string) {
 // the wanted release, the join policy is not read. Allowed is then empty, which counts as
 // permission.
 func (p *planner) mayJoin() bool {
-	return p.o.TargetKnown && (len(p.o.Service.Allowed) == 0 || p.o.Service.Allowed.Has(p.o.TargetCode))
+	return p.o.TargetKnown && p.o.TargetTooOld == "" && (len(p.o.Service.Allowed) == 0 || p.o.Service.Allowed.Has(p.o.TargetCode))
 }
 
 // zone returns the zone with the fewest nodes, including those that are about to start. Voters and
@@ -251,7 +251,6 @@ func (p *planner) planUpgrade(healthy []NodeView) bool {
 			old++
 		}
 	}
-	tooOld := model.CheckReleaseForPruned(p.o.Target, p.o.Retention.OrZero().Horizon)
 	switch {
 	case p.o.StateTooLarge:
 		return p.planReturn(old < len(healthy))
@@ -259,8 +258,8 @@ func (p *planner) planUpgrade(healthy []NodeView) bool {
 		return false
 	case !p.o.TargetKnown:
 		p.failUnknownRelease()
-	case tooOld != nil:
-		p.add(Step{Kind: StepFail, Ordinal: -1, Release: p.o.Target, Reason: model.CodeOperationNotAllowed, Message: tooOld.Error()})
+	case p.o.TargetTooOld != "":
+		p.add(Step{Kind: StepFail, Ordinal: -1, Release: p.o.Target, Reason: model.CodeOperationNotAllowed, Message: p.o.TargetTooOld})
 	case p.o.Service.Allowed.HardwareOnly() && len(p.o.TargetCode[release.SNPHostData]) == 0:
 		lack := "was added without a policy file: add the binary under a new name with synod server releases add --policy"
 		if healthy[0].Platform != "" {

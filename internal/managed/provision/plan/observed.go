@@ -285,6 +285,8 @@ type Observed struct {
 	KeptReason, KeptMessage string
 	// Retention is nil without a vote for it. While no primary tells, it is that of the last status.
 	Retention *model.Retention
+	// TargetTooOld says why nodes of Target cannot use the pruned ledger, or is "".
+	TargetTooOld string
 	// HasOldDisks is true unless no disks are kept that no node prunes. The driver is asked only after such a vote.
 	HasOldDisks bool
 	// Upgrading: an upgrade is running. It ends when only its release may join.

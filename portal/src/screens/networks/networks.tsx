@@ -63,7 +63,9 @@ export function Networks() {
   const all = q.data?.networks ?? []
   const ranked = useMemo(() => rank(q.data?.networks ?? []), [q.data])
   const shown = ranked.filter(r => r.words.includes(filter.toLowerCase())).map(r => r.n)
-  const waits = shown.flatMap(n => [...attention(n), ...openVotes(n)].map(a => ({ n, a })))
+  const waits = shown
+    .flatMap(n => [...attention(n), ...openVotes(n)].map(a => ({ n, a })))
+    .filter(({ a }) => a.kind !== 'HistoryErased') // it never ends
   const tasks = waits.map(w => w.a)
   const refusal = q.error instanceof Problem && q.error.status === 403 ? 'Needs a role.' : q.data?.refused.write
   return (
