@@ -1,11 +1,5 @@
 package model
 
-import (
-	"fmt"
-
-	"synod/internal/script/needs"
-)
-
 // Retention is what the nodes have last said of the members' retention. Its times are seconds since 1970, or 0 if unknown.
 type Retention struct {
 	// PeriodSeconds and UpTo are what members have voted for.
@@ -24,15 +18,6 @@ type Retention struct {
 	Silent bool `json:"silent,omitempty"`
 	// Obstacles has sentences about the nodes that keep Erased below Horizon.
 	Obstacles string `json:"obstacles,omitempty"`
-}
-
-// CheckReleaseForPruned returns an error if the name of a release says that its nodes cannot read a pruned ledger.
-func CheckReleaseForPruned(release string, pruned uint64) error {
-	if pruned == 0 || !needs.LackingAny(release) {
-		return nil
-	}
-	return fmt.Errorf("release %s is too old: by the members' vote for retention, the ledger lacks the transactions up to %d, "+
-		"and nodes before 0.6.0 cannot use such a ledger. Choose a later release", release, pruned)
 }
 
 // OrZero returns the retention, or the zero value for a network without a vote.

@@ -22,7 +22,7 @@ func checkApplication(ctx context.Context, n model.Network) error {
 	if !needs.LackingAny(n.Desired.Release) {
 		return nil
 	}
-	err := model.CheckReleaseForPruned(n.Desired.Release, n.Status.Retention.OrZero().Horizon)
+	err := provision.CheckReleaseForPruned(n.Desired.Release, n.Status.Retention.OrZero().Horizon)
 	if err != nil {
 		return err
 	}
