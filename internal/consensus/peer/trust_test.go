@@ -224,7 +224,7 @@ func TestLinkNeedsACommonProtocolVersion(t *testing.T) {
 	for _, c := range []struct {
 		oldest, newest uint16
 		ok             bool
-	}{{1, 1, true}, {1, 2, true}, {2, 3, true}, {3, 4, false}, {0, 1, true}, {0, 0, false}} {
+	}{{1, 1, true}, {1, 2, true}, {2, 3, true}, {3, 4, true}, {4, 5, false}, {0, 1, true}, {0, 0, false}} {
 		a, b := s.node(), s.node().serve(nil)
 		s.set(a.id, "")
 		a.oldest, a.newest = c.oldest, c.newest
