@@ -321,8 +321,8 @@ func TestInvalidJoinRequestsAreRefused(t *testing.T) {
 		{"too much data", func(a *applicant) { a.body["node_data"] = strings.Repeat("x", 300_000) }, 413, "RequestBodyTooLarge", "shorten node_data"},
 		{"a body of another shape", func(a *applicant) { a.body["quote_info"] = 7 }, 400, "InvalidInput", ""},
 		{"a node of CCF", func(a *applicant) { delete(a.body, "synod") }, 400, "InvalidInput", "only nodes that run Synod can join"},
-		{"two releases ahead", func(a *applicant) { set(a.body, object{"oldest": 3, "newest": 4}, "synod") }, 400, "InvalidInput", "this service 1 to 2: upgrade one release at a time"},
-		{"one release ahead", func(a *applicant) { set(a.body, object{"oldest": 2, "newest": 3}, "synod") }, 200, "", `"node_status":"Pending"`},
+		{"two releases ahead", func(a *applicant) { set(a.body, object{"oldest": 4, "newest": 5}, "synod") }, 400, "InvalidInput", "this service 1 to 3: upgrade one release at a time"},
+		{"one release ahead", func(a *applicant) { set(a.body, object{"oldest": 3, "newest": 4}, "synod") }, 200, "", `"node_status":"Pending"`},
 	} {
 		t.Run(x.name, func(t *testing.T) {
 			a := newApplicant(t)
