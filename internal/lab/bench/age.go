@@ -37,8 +37,9 @@ type AgeCase struct {
 }
 
 // AgeKinds are one node whose writes share signatures, one with a signature for each write, a node of
-// CCF, a managed network, a node of synod-ledger, and a managed ledger whose routine jobs are compared between sizes.
-var AgeKinds = []string{"batches", "lone", "ccf", "managed", "ledger", "routine"}
+// CCF, a managed network, a node of synod-ledger, a managed ledger whose routine jobs are compared between sizes,
+// and a node that prunes its ledger.
+var AgeKinds = []string{"batches", "lone", "ccf", "managed", "ledger", "routine", "pruned"}
 
 // ageCases returns the services to measure: by default of each kind, ten times larger each time.
 func (s *Suite) ageCases() (cases []AgeCase) {
@@ -55,7 +56,7 @@ func (s *Suite) ageCases() (cases []AgeCase) {
 		if s.CCFBin != "" {
 			cases = append(cases, AgeCase{"ccf", n})
 		}
-		if cases = append(cases, AgeCase{"lone", n}, AgeCase{"managed", n}, AgeCase{"ledger", n}); n == last {
+		if cases = append(cases, AgeCase{"lone", n}, AgeCase{"managed", n}, AgeCase{"ledger", n}, AgeCase{"pruned", n}); n == last {
 			return cases
 		}
 	}
@@ -146,6 +147,8 @@ func (s *Suite) aged(ctx context.Context, c AgeCase) error {
 		return s.agedNetwork(ctx, c.Writes)
 	case "ledger":
 		return s.agedLedger(ctx, plan, c.Writes)
+	case "pruned":
+		return s.agedPruning(ctx, plan, c.Writes)
 	case "lone":
 		s.subject, plan.Patience = fmt.Sprintf("%d writes with a signature each", c.Writes), patienceFor(30*c.Writes)
 	case "ccf":

@@ -57,6 +57,8 @@ type Load struct {
 	pending func(reply) bool
 	// check gets each response that counts, with the arguments of its Request. It may be nil.
 	check func(c, i int, a reply) error
+	// until ends the load before its time, when it is closed. It may be nil.
+	until <-chan struct{}
 }
 
 // Result is the result of a load.
@@ -65,6 +67,7 @@ type Result struct {
 	Completed []int // requests of each target
 	Elapsed   time.Duration
 	P50, P99  time.Duration
+	Slowest   time.Duration
 	CPU       []time.Duration // of each watched process, per request
 	Resident  []int64         // memory of each watched process at the end, in bytes
 }
@@ -132,6 +135,7 @@ func (l Load) Run(ctx context.Context) (Result, error) {
 		return res, errors.New("no request got a response in time")
 	}
 	res.P50, res.P99 = quantile(all, 0.50), quantile(all, 0.99)
+	res.Slowest = all[len(all)-1]
 	for i, pid := range l.Watch {
 		res.CPU[i] = (res.CPU[i] - before[i]) / time.Duration(len(all))
 		res.Resident = append(res.Resident, residentBytes(pid))
@@ -161,6 +165,11 @@ func (l Load) send(ctx context.Context, start time.Time, connection int, request
 			return nil, err
 		}
 		latencies = append(latencies, time.Since(due))
+		select {
+		case <-l.until:
+			return latencies, nil
+		default:
+		}
 	}
 	return latencies, nil
 }
