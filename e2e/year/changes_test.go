@@ -5,6 +5,9 @@ package year
 import (
 	"fmt"
 	"slices"
+	"time"
+
+	"synod/internal/lab/testkit"
 )
 
 // The consortium stays within these sizes, with the members who are not active yet.
@@ -17,6 +20,16 @@ const (
 func (w *world) renew() { w.decide("identity", "renew") }
 
 func (w *world) rekey() { w.decideLast(action("trigger_ledger_rekey")...) }
+
+// retentionPeriod is longer than most repairs, so that a check still sees the writes of its event.
+const retentionPeriod = time.Minute
+
+// retain has members vote for a period, and waits until the first entries are due.
+func (w *world) retain() {
+	w.insist(func() error { return w.observer.Retains(w.t.Context(), retentionPeriod) })
+	w.decide(action("set_retention", fmt.Sprintf("period=%.0fs", retentionPeriod.Seconds()))...)
+	testkit.Elapse(retentionPeriod, "the period passes")
+}
 
 func (w *world) switchSealing() {
 	w.sealed = !w.sealed

@@ -15,14 +15,14 @@ import (
 	"synod/internal/lab/testkit"
 )
 
-// linkWithClocks returns a directory with the product's binaries, to which it has added package wallclock.
-func linkWithClocks(t *testing.T) string {
+// linkWithClocks returns a directory with the product's binaries, to which it has added package wallclock. files has
+// further replacements of source files, and gets its own.
+func linkWithClocks(t *testing.T, files map[string]string) string {
 	bin, sources := t.TempDir(), t.TempDir()
 	added := filepath.Join(sources, "clock.go")
 	testkit.NoError(t, os.WriteFile(added, []byte(`package main; import _ "synod/e2e/year/wallclock"`), 0o600))
 	overlay := filepath.Join(sources, "overlay.json")
 	build := []string{"build", "-ldflags=-checklinkname=0", "-overlay", overlay, "-o", bin}
-	files := map[string]string{}
 	for _, name := range []string{"synod", "synod-node", "synod-ledger"} {
 		files[testkit.Repo("cmd", name, "wallclock.go")] = added
 		build = append(build, "./cmd/"+name)

@@ -5,12 +5,13 @@
 //
 // It needs root and loop devices on linux/amd64. YEAR_PARALLEL seeds run at a time: allow at most three for each
 // free CPU. A failure prints a directory with all logs, and the command that repeats the plan, but not its timing.
-// make year-mutants puts the faults of testdata/mutants.txtar into the server, and runs a plan with and without each.
+// make year-mutants puts the faults of testdata/mutants.txtar into the product, and runs a plan with and without each.
 //
 // Each seed founds a managed ledger: three nodes, three to five members with keepers, and a continuous backup in a
 // bucket. Two proxies with the first day's trust file keep writing. Certificates last minutes, keepers wait two
 // seconds, and alerts have no delay. The server's other times are the real ones. Every fourth seed is founded by
-// 0.3.0, which make builds unless YEAR_OLD names a directory with its binaries.
+// 0.3.0, which make builds unless YEAR_OLD names a directory with its binaries. In seeds 2, 6, 10 and so on,
+// members first vote for a retention of one minute.
 //
 // The server with its nodes has one disk, and the other parties have another. Each is ext4 in an image, and loses
 // all unsynced data in a power cut. The binaries are linked with package wallclock, so that the server's clock can
@@ -21,9 +22,11 @@
 // After each repair, an observer that imports only the standard library looks for three findings:
 //
 //   - A lost write: each committed write must be in the ledger once, in its transaction. A restore may lose only
-//     those since a minute before BackupRecent was last True. The bucket must have a sound backup.
+//     those since a minute before BackupRecent was last True. The bucket must have a sound backup. With retention,
+//     no entry may go before its period has passed, whatever the server's clock says.
 //   - A false claim: conditions and figures must agree with the observer's own writes and with the bucket, within
-//     40 seconds. A lasting fault must reach the webhook, and its alert must end again.
+//     40 seconds. A lasting fault must reach the webhook, and its alert must end again. An entry whose period has
+//     passed must come to get 410, while its status, the state and later receipts stay.
 //   - No return: within four minutes, and the time of people's commands, all clients must write, the network must
 //     be healthy, and all keepers ready.
 //
@@ -38,6 +41,7 @@
 //     always right.
 //   - The server of 0.3.0 is replaced before the first event. Its nodes meet no power cut before their upgrade has begun.
 //   - No clock advances while a member is away, and only keepers see the deployed JavaScript.
+//   - With retention, a write that is lost during a repair of more than a minute can pass as gone.
 //   - A full disk has room again before the next event, and no restore goes back behind a change of members.
 //
 // Reading order: plan_test.go (a seed becomes a list of events), year_test.go (the run, and the checks after each

@@ -33,8 +33,9 @@ type event struct {
 }
 
 const (
-	upgradeEvent  = "upgrade"
-	powerCutEvent = "power-cut"
+	upgradeEvent   = "upgrade"
+	powerCutEvent  = "power-cut"
+	retentionEvent = "retention"
 )
 
 func events() []event {
@@ -73,6 +74,7 @@ func events() []event {
 		{name: "two-keepers-down", weight: 1, happen: func(w *world) { w.stopKeepers(2) }},
 		{name: "directory-lost", weight: 3, happen: (*world).loseDirectory},
 		{name: upgradeEvent, happen: (*world).upgrade, needsHealth: true},
+		{name: retentionEvent, happen: (*world).retain, needsHealth: true},
 	}
 }
 
@@ -174,7 +176,7 @@ func (w *world) fillDisk() {
 func (w *world) damageLedger() {
 	nodes := w.observer.Status().Nodes
 	node := nodes[w.random.IntN(len(nodes))]
-	pattern := filepath.Join(w.data, "networks", network, "nodes", fmt.Sprint(node.Ordinal), "ledger", "ledger_1-*.committed")
+	pattern := filepath.Join(w.data, "networks", network, "nodes", fmt.Sprint(node.Ordinal), "ledger", "ledger_1-*")
 	files := testkit.Must(filepath.Glob(pattern))
 	if len(files) != 1 {
 		w.require(falseClaim, fmt.Errorf("LedgerWhole is True, but %s matches %v", pattern, files))

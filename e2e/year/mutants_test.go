@@ -3,6 +3,7 @@
 package year
 
 import (
+	"encoding/json"
 	"fmt"
 	"os"
 	"regexp"
@@ -17,7 +18,7 @@ import (
 	"synod/internal/lab/testkit/tier"
 )
 
-// mutantVariable tells the server which of its planted faults it has.
+// mutantVariable tells the server and its nodes which of their planted faults they have.
 const mutantVariable = "SYNOD_CHECK_OFF"
 
 type mutant struct {
@@ -27,7 +28,11 @@ type mutant struct {
 }
 
 func plantMutants(t *testing.T) (all []mutant, sources *mutate.Sources) {
-	sources = testkit.Must(mutate.Read(testkit.Repo(), "internal/managed"))
+	sources = testkit.Must(mutate.Read(testkit.Repo(), "internal/managed", "internal/node/retention"))
+	// Nodes do not inherit the server's environment.
+	const ofNodes = "env := append(transport.ProxyEnvironment(), "
+	variable := func(string) string { return fmt.Sprintf("%q+checkOff", mutantVariable+"=") }
+	testkit.NoError(t, sources.Plant(ofNodes+"\n----\n"+ofNodes+"OFF, ", variable))
 	for _, file := range testkit.Must(txtar.ParseFile(testkit.Repo("e2e", "year", "testdata", "mutants.txtar"))).Files {
 		parts := strings.SplitN(string(file.Data), "\n", 3)
 		all = append(all, mutant{name: file.Name, plan: testkit.Must(parsePlan(parts[0])), finding: regexp.MustCompile(parts[1] + ".*")})
@@ -46,10 +51,10 @@ func TestMutantsFitTheCode(t *testing.T) { plantMutants(t) }
 func TestMutants(t *testing.T) {
 	tier.Search(t, "make year-mutants")
 	all, sources := plantMutants(t)
-	bin := t.TempDir()
 	overlay := testkit.Must(sources.WriteOverlay(t.TempDir(), fmt.Sprintf("import \"os\"\n\nvar checkOff = os.Getenv(%q)", mutantVariable)))
-	harness.In(testkit.Repo()).Run(t, "go", "build", "-overlay", overlay, "-o", bin, "./cmd/synod")
-	harness.In(*binFlag).Run(t, "cp", "synod-node", "synod-ledger", bin)
+	var changed struct{ Replace map[string]string }
+	testkit.NoError(t, json.Unmarshal([]byte(harness.ReadText(t, overlay)), &changed))
+	bin := linkWithClocks(t, changed.Replace)
 	for _, m := range all {
 		t.Run(m.name, func(t *testing.T) {
 			t.Parallel()

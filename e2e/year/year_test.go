@@ -91,7 +91,7 @@ func TestYear(t *testing.T) {
 		t.Fatal(cannotMount)
 	}
 	if *binFlag == testkit.Repo("bin") {
-		*binFlag = linkWithClocks(t)
+		*binFlag = linkWithClocks(t, map[string]string{})
 	}
 	seeds, err := parseSeeds(*seedsFlag)
 	testkit.NoError(t, err)
@@ -172,6 +172,7 @@ func (w *world) check() {
 	})
 	found, err := w.observer.CheckWrites(entries, listedAt)
 	w.require(lostWrite, err)
+	w.await(falseClaim, "members have voted for a period", w.observer.AwaitsHorizon(ctx))
 	w.require(falseClaim, w.observer.CheckBackupClaim(ctx))
 	w.awaitBackup(listedAt.Add(-observer.BackupWindow))
 

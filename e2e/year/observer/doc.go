@@ -4,5 +4,5 @@
 // product by its documentation: the routes of a ledger and of the management API, webhooks, and a backup's manifest.
 //
 // Reading order: observer.go collects the evidence. The three checks are in writes.go and bucket.go (no committed write is lost),
-// claims.go (health, alerts and availability), and status.go (the service has returned).
+// claims.go (health, alerts and availability), and status.go (the service has returned). retention.go judges when entries go.
 package observer

@@ -44,6 +44,8 @@ type Observer struct {
 	clients  map[string]probe // the last write of each verifying client
 	// excusedFrom is the time from which on a restore may have lost writes, up to excusedUntil.
 	excusedFrom, excusedUntil time.Time
+	period                    time.Duration // of retention; 0 without it
+	early                     error         // about the first entry that has gone before its period had passed
 }
 
 // probe is an attempt to write.
@@ -80,6 +82,7 @@ func (o *Observer) Run(ctx context.Context) {
 		})
 	}
 	repeat(probeEvery, func() { o.probeService(ctx) })
+	repeat(statusEvery, func() { o.probeYoung(ctx) })
 	repeat(statusEvery, func() { o.sampleStatus(ctx) })
 	for _, address := range o.config.Clients {
 		repeat(clientEvery, func() { o.probeClient(ctx, address) })

@@ -9,7 +9,10 @@ import (
 	"time"
 )
 
-const entriesPath = "/app/transactions?api-version=2024-12-09-preview"
+const (
+	apiVersion  = "?api-version=2024-12-09-preview"
+	entriesPath = "/app/transactions" + apiVersion
+)
 
 // BackupWindow is the age at which a write must be in the continuous backup (docs/reference/backups.md).
 const BackupWindow = time.Minute
@@ -18,7 +21,7 @@ const BackupWindow = time.Minute
 type write struct {
 	contents, transaction string
 	seqno                 uint64
-	at                    time.Time // of the response
+	began, at             time.Time // of the request, and of the response
 }
 
 // Entry is an entry as the service lists it.
@@ -30,7 +33,7 @@ func (o *Observer) write(ctx context.Context, client *http.Client, url string) p
 	w := write{contents: fmt.Sprint("entry ", o.attempts)}
 	o.mu.Unlock()
 
-	began := time.Now()
+	w.began = time.Now()
 	_, header, err := Send(ctx, client, http.MethodPost, url, fmt.Sprintf(`{"contents":%q}`, w.contents), nil)
 	w.at, w.transaction = time.Now(), header.Get("x-ms-ccf-transaction-id")
 	if err == nil {
@@ -41,7 +44,7 @@ func (o *Observer) write(ctx context.Context, client *http.Client, url string) p
 		o.writes = append(o.writes, w)
 		o.mu.Unlock()
 	}
-	return probe{began: began, ended: w.at, err: err}
+	return probe{began: w.began, ended: w.at, err: err}
 }
 
 // WriteOnce writes one entry, also in a quiet period.
@@ -104,7 +107,7 @@ func (o *Observer) DisksLost(soundAt time.Time) {
 }
 
 // CheckWrites wants each write from before a time in a list that was read after it: once, and in the transaction
-// that its client was told. It returns the number of writes that it has found.
+// that its client was told. Only retention may take one away, after its period. It returns the number of writes that it has found.
 func (o *Observer) CheckWrites(entries []Entry, before time.Time) (found int, err error) {
 	transactions := map[string][]string{}
 	for _, e := range entries {
@@ -112,6 +115,9 @@ func (o *Observer) CheckWrites(entries []Entry, before time.Time) (found int, er
 	}
 	o.mu.Lock()
 	defer o.mu.Unlock()
+	if o.early != nil {
+		return 0, o.early
+	}
 	var kept []write
 	for _, w := range o.writes {
 		in := transactions[w.contents]
@@ -121,6 +127,7 @@ func (o *Observer) CheckWrites(entries []Entry, before time.Time) (found int, er
 			found++
 		case len(in) == 0 && w.at.After(o.excusedFrom) && w.at.Before(o.excusedUntil):
 			continue
+		case len(in) == 0 && o.mayBeGone(w):
 		default:
 			return found, fmt.Errorf("%q was committed at %s in %s, and is now in the transactions %v", w.contents, clock(w.at), w.transaction, in)
 		}
