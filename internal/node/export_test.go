@@ -16,8 +16,10 @@ import (
 	"synod/internal/consensus/apply"
 	"synod/internal/node/core"
 	"synod/internal/node/custody"
+	"synod/internal/node/filesync"
 	"synod/internal/node/join"
 	"synod/internal/node/nodeapi"
+	"synod/internal/node/retention"
 	"synod/internal/store/kv"
 	"synod/internal/store/ledger"
 	"synod/internal/store/segment"
@@ -36,6 +38,13 @@ func (n *Node) Platform() *core.Platform { return n.platform }
 func (n *Node) Store() *kv.Store         { return n.store }
 func (n *Node) Machine() *apply.Machine  { return n.machine }
 func (n *Node) Ledger() *ledger.Log      { return n.ledger }
+
+// Mover and Backfill let a test replace what these parts use. It must do so while they are idle.
+func (n *Node) Mover() *retention.Mover {
+	return (*retention.Mover)(reflect.ValueOf(n.retention).Elem().FieldByName("mover").UnsafePointer())
+}
+
+func (n *Node) Backfill() *filesync.Backfill { return n.backfill }
 
 // FetchSnapshot makes the node look for a new snapshot of the primary.
 func (n *Node) FetchSnapshot() { n.copier.OnEvidence(synod.TxID{}, kv.MapWrites{}) }

@@ -40,10 +40,10 @@ type Backfill struct {
 	BackfillDeps
 	nodes func() []peerAddress // where to ask, in this order
 	web   chunkClient
-	space func(dir string) (free, size int64, ok bool)
-	begun chan provenRoot // buffer of one: where the missing entries end; replaced by newer ones
-	pacer pacer           // belongs to run
-	last  string          // address of the node that provided the last file; belongs to run
+	Space func(dir string) (free, size int64, ok bool) // ledger.Space, unless a test replaces it
+	begun chan provenRoot                              // buffer of one: where the missing entries end; replaced by newer ones
+	pacer pacer                                        // belongs to run
+	last  string                                       // address of the node that provided the last file; belongs to run
 	said  map[string]string
 	stuck atomic.Pointer[stuck] // nil while it makes progress
 	// hasBegun is false unless this node has joined from a snapshot, or caught up from one.
@@ -66,7 +66,7 @@ type BackfillDeps struct {
 
 // NewBackfill returns the part that fetches old ledger files from other nodes.
 func NewBackfill(client *join.Client, deps BackfillDeps) *Backfill {
-	f := &Backfill{BackfillDeps: deps, begun: make(chan provenRoot, 1), space: ledger.Space}
+	f := &Backfill{BackfillDeps: deps, begun: make(chan provenRoot, 1), Space: ledger.Space}
 	f.nodes, f.web = f.otherNodes, f.open(client.TLSConfig())
 	return f
 }
@@ -446,7 +446,7 @@ var backfillReserve = ledger.Reserve{Divisor: 20, BytesMax: 10 << 30}
 
 // spare returns errDiskFull if the disk would have too little free space after more bytes.
 func (b *Backfill) spare(more int64) error {
-	if !backfillReserve.Allows(b.space, b.Config.Ledger.Directory, more) {
+	if !backfillReserve.Allows(b.Space, b.Config.Ledger.Directory, more) {
 		return errDiskFull
 	}
 	return nil

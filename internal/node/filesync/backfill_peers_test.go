@@ -140,7 +140,7 @@ func newcomer(t *testing.T, said io.Writer, missing []ledger.Chunk, peers ...*ho
 	life := core.NewLifeCycle(core.LifeCycleDeps{ID: &core.Identity{}})
 	life.TakeRole()
 	deps := BackfillDeps{Config: cfg, Log: core.Logger{Logger: log}, Pauses: shortage.NewPauses(log), State: life.State, Store: kv.New(), Ledger: chunks, Roster: core.NewRoster()}
-	b := &Backfill{BackfillDeps: deps, begun: make(chan provenRoot, 1), space: ledger.Space}
+	b := &Backfill{BackfillDeps: deps, begun: make(chan provenRoot, 1), Space: ledger.Space}
 	b.web = b.open(&tls.Config{InsecureSkipVerify: true, VerifyConnection: func(tls.ConnectionState) error { return nil }}) //nolint:gosec // a test's own servers
 	b.nodes = func() (list []peerAddress) {
 		for _, p := range peers {
@@ -252,7 +252,7 @@ func TestBackfillSparesDisk(t *testing.T) {
 	var said bytes.Buffer
 	b := newcomer(t, &said, files[2:3], newHolder(t, nil))
 	looked := 0
-	b.space = func(string) (free, size int64, ok bool) {
+	b.Space = func(string) (free, size int64, ok bool) {
 		if looked++; looked == 1 {
 			return 4 << 30, 100 << 30, true
 		}

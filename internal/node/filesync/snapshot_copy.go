@@ -19,15 +19,17 @@ import (
 	"synod/internal/node/custody"
 	"synod/internal/node/join"
 	"synod/internal/store/kv"
+	"synod/internal/store/ledger"
 	"synod/internal/store/snapshot"
 )
 
 // SnapshotCopier gives a follower copies of the primary's snapshots (snapshots.backup_fetch).
 type SnapshotCopier struct {
 	SnapshotCopierDeps
-	client *join.Client
-	web    *http.Client
-	due    chan struct{} // buffer of one: the digest of a snapshot was committed
+	client   *join.Client
+	backfill *Backfill
+	web      *http.Client
+	due      chan struct{} // buffer of one: the digest of a snapshot was committed
 
 	fetching sync.Mutex // two fetches of one snapshot would write the same file
 }
@@ -47,7 +49,7 @@ type SnapshotCopierDeps struct {
 
 // NewSnapshotCopier returns a copier that shares the connections of backfill.
 func NewSnapshotCopier(client *join.Client, backfill *Backfill, deps SnapshotCopierDeps) *SnapshotCopier {
-	return &SnapshotCopier{SnapshotCopierDeps: deps, client: client, web: backfill.web.Client, due: make(chan struct{}, 1)}
+	return &SnapshotCopier{SnapshotCopierDeps: deps, client: client, backfill: backfill, web: backfill.web.Client, due: make(chan struct{}, 1)}
 }
 
 // OnEvidence is the commit hook for the record of a snapshot's digest.
@@ -101,8 +103,17 @@ func (s *SnapshotCopier) fetch(ctx context.Context, seqno synod.SeqNo) error {
 // prunes its ledger, whether snapshots.backup_fetch is enabled or not.
 func (s *SnapshotCopier) FetchForRetention(ctx context.Context, seqno synod.SeqNo) error {
 	defer s.web.CloseIdleConnections()
-	return s.fetchSince(ctx, seqno, catchUpLimit(&s.Config.Command))
+	limit := catchUpLimit(&s.Config.Command)
+	room := retentionReserve.Room(s.backfill.Space, s.Config.Snapshots.Directory)
+	if room < limit.Bytes {
+		limit = join.FetchLimit{Bytes: room, Key: "the free space in snapshots.directory"}
+	}
+	return s.fetchSince(ctx, seqno, limit)
 }
+
+// retentionReserve is what remains free for new entries, because all followers fetch at the same time. It is smaller
+// than that of Backfill: only after the fetch can a node prune, and so make room.
+var retentionReserve = ledger.Reserve{Divisor: 100, BytesMax: 256 << 20}
 
 func (s *SnapshotCopier) fetchSince(ctx context.Context, seqno synod.SeqNo, limit join.FetchLimit) error {
 	s.fetching.Lock()

@@ -269,5 +269,10 @@ func (s *SnapshotWriter) recordEvidence(state *kv.Tx, p *snapshot.Pending) (syno
 		return synod.TxID{}, errStateReplaced
 	}
 	tx.Apply(ws)
+	// Beside pruned files, a snapshot needs its record: without that, it serves one recovery but no second. Many backups
+	// take only committed files, so the record must not stay in the open one.
+	if state.Has(tables.Horizon, tables.UnitKey()) {
+		tx.SetFlag(kv.FlagForceChunk)
+	}
 	return s.Replica.Submit(apply.Prepare(tx, p.Digest))
 }

@@ -27,7 +27,7 @@ const requestPauseMax = time.Hour
 // older than the horizon's record, or it would have what should go. It must be of the present identity: after a
 // recovery, the snapshot from which the node began stays protected until then.
 func (p *Pruner) findBase(ctx context.Context, h horizon) (ledger.SnapshotName, error) {
-	oldest := max(h.at, synod.SeqNo(p.Origin.Load()))
+	oldest := max(h.at, synod.SeqNo(p.Origin.Load()), p.Ledger.PrunedTo())
 	base, faulty, err := p.newestValid(ctx, oldest)
 	if err != nil && !p.Replica.Role().Leading {
 		if err := p.FetchSnapshot(ctx, oldest); err != nil {
@@ -47,7 +47,7 @@ func (p *Pruner) findBase(ctx context.Context, h horizon) (ledger.SnapshotName, 
 func (p *Pruner) newestValid(ctx context.Context, oldest synod.SeqNo) (name ledger.SnapshotName, faulty bool, err error) {
 	errUnfit := errors.New("not a candidate")
 	f, refused, err := p.Snapshots.Newest(func(f *snapshot.File) error {
-		if f.ReadOnly || f.Name.SeqNo < oldest || f.Name.Evidence > p.Store.Compacted().SeqNo {
+		if f.ReadOnly || f.Name.SeqNo < oldest || !p.isFinal(f.Name.Evidence) {
 			return errUnfit
 		}
 		return p.check(ctx, f)
@@ -70,6 +70,13 @@ func (p *Pruner) newestValid(ctx context.Context, oldest synod.SeqNo) (name ledg
 		return name, faulty, err
 	}
 	return f.Name, faulty, f.Close()
+}
+
+// isFinal reports whether a committed transaction is in a file that has its final name. This node's disk can lag behind the
+// commit, and a recovery from it would then drop the snapshot's record.
+func (p *Pruner) isFinal(seqno synod.SeqNo) bool {
+	name, committed := p.Ledger.CommittedChunk(seqno)
+	return committed && !name.Recovery && seqno <= p.Store.Compacted().SeqNo
 }
 
 // check decrypts and reads a whole snapshot. A former node has the service key and earlier ledger secrets, and can make

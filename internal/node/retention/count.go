@@ -23,7 +23,8 @@ type count struct {
 // counter is how far the primary has counted. Committed transactions never change, so it outlasts a failed attempt.
 type counter struct {
 	count
-	ends []count // at ends of ledger files; they may not be in the table yet
+	ends    []count     // at ends of ledger files; they may not be in the table yet
+	ordered synod.SeqNo // the last end before those, if this count has written its row
 }
 
 // endsMax is the most rows in one transaction. A first count that is interrupted goes on from the last of them.
@@ -50,7 +51,7 @@ func (m *Mover) count(ctx context.Context, target synod.SeqNo) (uint64, error) {
 		if err := m.Transact(c.put); err != nil {
 			return 0, err
 		}
-		c.ends = nil
+		c.ends, c.ordered = nil, c.upTo
 	}
 	return c.kept, nil
 }
@@ -90,8 +91,16 @@ func (m *Mover) recordedCount(upTo synod.SeqNo) (last count) {
 	return last
 }
 
-// put writes the rows for the ends of files that the table lacks.
+// errRolledBack is the error for a count whose earlier rows are missing.
+var errRolledBack = errors.New("an election has rolled back a part of the count")
+
+// put writes the rows for the ends of files that the table lacks. A count goes on from the last row, so nobody would
+// ever fill a gap before it. If there is one, put makes the counter begin again.
 func (c *counter) put(tx *kv.Tx) error {
+	if c.ordered != 0 && !tx.Has(tables.KeptCounts, tables.SeqNoKey(c.ordered)) {
+		*c = counter{}
+		return errRolledBack
+	}
 	var err error
 	for _, end := range c.ends {
 		err = errors.Join(err, putCount(tx, end))

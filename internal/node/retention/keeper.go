@@ -90,10 +90,14 @@ func (k *Keeper) Status() *nodewire.Retention {
 	if !now.voted() {
 		return nil
 	}
+	erased := files.erased
+	if k.pruner.isOutdated(files) {
+		erased = horizon{}
+	}
 	return &nodewire.Retention{
 		PeriodSeconds: now.policy.PeriodSeconds, UpTo: now.cut(),
 		Horizon: now.horizon.SeqNo, HorizonTime: now.horizon.Time, RecordedAt: now.horizon.at,
-		Snapshot: files.base, Erased: files.erased.SeqNo, ErasedTime: files.erased.Time, Copies: files.copies,
+		Snapshot: files.base, Erased: erased.SeqNo, ErasedTime: erased.Time, Copies: files.copies,
 		Waiting: cmp.Or(k.pruner.waits.String(), k.mover.waits.String()),
 	}
 }

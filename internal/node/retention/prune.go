@@ -1,6 +1,7 @@
 package retention
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -41,9 +42,10 @@ const (
 type Pruner struct {
 	PrunerDeps
 	retry
-	waits reason
-	files atomic.Pointer[files]
-	seen  horizon // by the last pass
+	waits   reason
+	files   atomic.Pointer[files]
+	seen    horizon // by the last pass
+	awaited horizon // the oldest for which no base was found yet, or none
 
 	reported     ledger.SnapshotName // in the last warning
 	requested    time.Time           // see requestIfNeeded
@@ -78,7 +80,7 @@ func NewPruner(deps PrunerDeps) *Pruner {
 }
 
 func (p *Pruner) step(ctx context.Context, now rows) {
-	if now.horizon != p.seen {
+	if now.horizon != p.seen || p.pause == 0 && p.isOutdated(p.files.Load()) {
 		p.seen, p.retry = now.horizon, retry{}
 	}
 	if now.horizon.at == 0 || !p.due() {
@@ -97,20 +99,34 @@ func (p *Pruner) step(ctx context.Context, now rows) {
 	}
 }
 
+// isOutdated reports whether the ledger has got a file with erased transactions since a pass. A node that has not
+// pruned its files yet serves them whole.
+func (p *Pruner) isOutdated(found *files) bool { return p.Ledger.Prunable(found.erased.SeqNo) }
+
 // errCopies is the result of a pass that has left files.
 var errCopies = errors.New("files that this node may not remove still have old transactions or deleted rows: remove them, after you have checked that they are not needed")
 
-// pass verifies the base, and then removes all that is below a horizon.
-func (p *Pruner) pass(ctx context.Context, h horizon) error {
+// errBehind is the result of a pass whose base serves only an earlier horizon.
+var errBehind = errors.New("this node has no snapshot from after the horizon's last move yet")
+
+// pass verifies the base, and then removes all that is below the horizon. If a snapshot takes longer than the time
+// between two moves, none is ever new enough for the present horizon. So one for the awaited horizon serves too.
+func (p *Pruner) pass(ctx context.Context, present horizon) error {
 	found := *p.files.Load()
 	defer func() { p.files.Store(&found) }()
-	base, err := p.findBase(ctx, h)
+	p.awaited = cmp.Or(p.awaited, present)
+	base, err := p.findBase(ctx, p.awaited)
 	if err != nil {
 		// Whole files that an operator puts back may now be the only way to the state, so nothing is removed.
 		found.base = ""
 		return err
 	}
 	found.base = base.String()
+	h := present
+	if base.SeqNo < present.at {
+		h = p.awaited
+	}
+	p.awaited = horizon{}
 	if err := checkFollowers(p.Replica, p.Roster, h.SeqNo); err != nil {
 		return err
 	}
@@ -121,6 +137,9 @@ func (p *Pruner) pass(ctx context.Context, h horizon) error {
 			p.Log.Info(ctx, "Pruned the ledger", slog.Uint64("seqno", uint64(h.SeqNo)), slog.String("snapshot", found.base))
 		}
 		found.erased = h
+		if h != present {
+			return errBehind
+		}
 		return nil
 	}
 	found.erased = p.stillErased(found.erased)

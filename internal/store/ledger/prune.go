@@ -54,6 +54,9 @@ func (l *Log) Prune(ctx context.Context, upTo synod.SeqNo) error {
 	return first
 }
 
+// Prunable reports whether Prune has a file to rewrite.
+func (l *Log) Prunable(upTo synod.SeqNo) bool { return len(l.prunable(upTo)) > 0 }
+
 // prunable returns the files that Prune has to rewrite, oldest first.
 func (l *Log) prunable(upTo synod.SeqNo) (names []Name) {
 	l.mu.RLock()

@@ -1,0 +1,158 @@
+package node_test
+
+import (
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"testing"
+
+	"synod"
+	"synod/examples/logging/logapp"
+	"synod/internal/lab/testkit"
+	"synod/internal/lab/testkit/tier"
+	"synod/internal/node/nodewire"
+	"synod/internal/store/kv"
+	"synod/internal/store/ledger"
+	"synod/internal/store/tables"
+)
+
+// joinUnableToFetch adds a node for which each snapshot is too large.
+func (s *service) joinUnableToFetch() *running {
+	s.t.Helper()
+	r := s.join(func(cfg object) {
+		set(cfg, false, "command", "join", "fetch_recent_snapshot")
+		set(cfg, "1KB", "command", "join", "fetch_snapshot_max_size")
+	})
+	s.trust(r)
+	return r
+}
+
+func TestCommittedFilesAndTheBaseSurviveTwoRecoveries(t *testing.T) {
+	tier.Check(t)
+	t.Parallel()
+	s := start(t, logapp.New())
+	s.open()
+	cut := s.record(1, "only in the snapshot").SeqNo
+	s.voteForCut(cut)
+	base := s.awaitErased(s.nodes[0], cut).Snapshot
+	content := testkit.Must(os.ReadFile(s.path("snapshots/" + base)))
+	s = killed(s, s)[0]
+	for _, path := range testkit.Must(filepath.Glob(s.path("ledger/*"))) {
+		name, _ := ledger.ParseName(filepath.Base(path))
+		if !name.Committed {
+			testkit.NoError(t, os.RemoveAll(path))
+		}
+	}
+	s.recoverHere()
+	s.reopen()
+	s.record(2, "after the first recovery")
+
+	// The power is cut before the recovered service has written a snapshot.
+	s = killed(s, s)[0]
+	testkit.NoError(t, os.RemoveAll(s.path("snapshots")))
+	testkit.NoError(t, os.Mkdir(s.path("snapshots"), 0o700))
+	s.write("snapshots/"+base, string(content))
+	s.recoverHere()
+	s.reopen()
+	s.wantRecord(1, "only in the snapshot")
+	s.wantRecord(2, "after the first recovery")
+}
+
+// If a snapshot takes longer than the time between two moves, each one is complete only after the next move.
+func TestSnapshotThatTheHorizonHasOvertakenStillServes(t *testing.T) {
+	tier.Check(t)
+	t.Parallel()
+	s := startNodes(t, 1)
+	primary, slow := s.primary(), s.joinUnableToFetch()
+	first := s.put(primary, 1, "old").SeqNo
+	s.voteForCut(first)
+	name := s.awaitErased(primary, first).Snapshot
+	content := testkit.Must(os.ReadFile(filepath.Join(primary.dir, "snapshots", name)))
+	s.awaitRetention(slow, "the first wait", func(now *nodewire.Retention) bool { return now.Waiting != "" })
+	second := s.put(primary, 2, "younger").SeqNo
+	s.voteForCut(second)
+	s.awaitRetention(slow, "the second move", func(now *nodewire.Retention) bool { return now.Horizon == second })
+
+	testkit.NoError(t, os.WriteFile(filepath.Join(slow.dir, "snapshots", name), content, 0o600))
+	state := s.awaitRetention(slow, "the first erasure", func(now *nodewire.Retention) bool { return now.Erased != 0 })
+	if state.Erased != first || s.prunedOnDisk(slow) != first {
+		t.Errorf("%+v, with the files %v; want all up to %d", state, s.files(slow, "ledger"), first)
+	}
+}
+
+func TestWholeFilesFromAnotherNodeEndTheClaimOfErasure(t *testing.T) {
+	tier.Check(t)
+	t.Parallel()
+	s := startNodes(t, 1)
+	s.joinUnableToFetch()
+	cut := s.put(s.primary(), 1, "old").SeqNo
+	s.voteForCut(cut)
+	s.awaitErased(s.primary(), cut)
+	joined := s.join(func(cfg object) {
+		set(cfg, true, "ledger", "fetch_missing_files")
+		set(cfg, "1h", "files_cleanup", "interval")
+	})
+	// A full disk keeps it from fetching until its first pass has ended.
+	var full atomic.Bool
+	full.Store(true)
+	joined.Backfill().Space = func(string) (int64, int64, bool) { return 0, 1 << 30, full.Load() }
+	s.trust(joined)
+	s.awaitErased(joined, cut)
+	full.Store(false)
+	s.whole(joined)
+	s.awaitErased(joined, cut)
+	if s.prunedOnDisk(joined) != cut {
+		t.Errorf("it claims the erasure up to %d, with the files %v", cut, s.files(joined, "ledger"))
+	}
+}
+
+// An election can roll back the first rows of a long count, and then make the same node the primary again.
+func TestCountsThatWereRolledBackAreWrittenAgain(t *testing.T) {
+	tier.Check(t)
+	t.Parallel()
+	s := startNodes(t, 1, func(cfg object) { set(cfg, "1B", "ledger", "chunk_size") })
+	r := s.primary()
+	var lost atomic.Bool
+	transact := r.Mover().Transact
+	r.Mover().Transact = func(f func(*kv.Tx) error) error {
+		if !lost.Swap(true) {
+			return nil
+		}
+		return transact(f)
+	}
+	var cut synod.SeqNo
+	for i := range 260 {
+		cut = s.put(r, i, "ends a file").SeqNo
+	}
+	s.voteForCut(cut)
+	s.awaitErased(r, cut)
+	for _, file := range s.files(r, "ledger") {
+		name, _ := ledger.ParseName(file)
+		if name.Pruned != 0 && r.PublicRow(tables.KeptCounts, tables.SeqNoKey(name.Pruned)) == nil {
+			t.Fatalf("%s has no count, so no new node can fetch it", file)
+		}
+	}
+}
+
+// Without retention, a follower stores no snapshot. All would fill their disks at the same time, and stop.
+func TestFollowerFetchesNoSnapshotThatWouldFillItsDisk(t *testing.T) {
+	tier.Check(t)
+	t.Parallel()
+	s := startNodes(t, 2)
+	follower := s.followers()[0]
+	var free atomic.Int64
+	free.Store(1000)
+	follower.Backfill().Space = func(string) (int64, int64, bool) { return free.Load(), 1 << 30, true }
+	cut := s.put(s.primary(), 1, "old").SeqNo
+	s.voteForCut(cut)
+	state := s.awaitRetention(follower, "an attempt", func(now *nodewire.Retention) bool {
+		return now.Erased != 0 || strings.Contains(now.Waiting, "free space")
+	})
+	if state.Erased != 0 || slices.ContainsFunc(s.committed(follower), func(name string) bool { return synod.SeqNo(seqnoOf(name)) > cut }) {
+		t.Fatalf("%+v, with the snapshots %v", state, s.committed(follower))
+	}
+	free.Store(1 << 29)
+	s.awaitErased(follower, cut)
+}
