@@ -65,7 +65,7 @@ func Create(ctx context.Context, st Store, name string, src Source, about About,
 	if m.Pruned > shared.Pruned && c.Checkpoint != nil && c.Checkpoint.After.SeqNo < m.Pruned {
 		c.Progress = Progress{} // only a count from the first entry on can prove a pruned file
 	}
-	added, err := m.extend(ctx, st, src, About{Erased: about.Erased})
+	added, err := m.extend(ctx, st, src, About{Erased: about.Erased, Origin: about.Origin})
 	if err != nil {
 		return nil, err
 	}

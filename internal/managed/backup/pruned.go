@@ -49,11 +49,21 @@ func isErased(n ledger.Name, upTo synod.SeqNo) bool {
 	return n.Start > upTo || n.Pruned >= min(n.End, upTo)
 }
 
+// oldestSnapshot returns the entry at or after which the backup's snapshot must be. origin is that of About. On hardware, a
+// node refuses most snapshots from before the last recovery, and a pruned ledger cannot stand in for them.
+func (m *Manifest) oldestSnapshot(origin synod.SeqNo) synod.SeqNo {
+	if m.Pruned == 0 || origin > m.Last {
+		return m.Pruned
+	}
+	return max(m.Pruned, origin)
+}
+
 // planSnapshot returns the snapshot that a backup should get, or nil. The backup has all its ledger files. With renew,
 // it should have the source's newest one; isNewest reports whether it then has.
-func (m *Manifest) planSnapshot(ctx context.Context, src Source, renew bool) (taken *SourceFile, isNewest bool, err error) {
+func (m *Manifest) planSnapshot(ctx context.Context, src Source, origin synod.SeqNo, renew bool) (taken *SourceFile, isNewest bool, err error) {
 	_, at := m.snapshot()
-	needed := at < m.Pruned
+	oldest := m.oldestSnapshot(origin)
+	needed := at < oldest
 	if !needed && !renew && !m.SnapshotDue() {
 		return nil, false, nil
 	}
@@ -73,6 +83,9 @@ func (m *Manifest) planSnapshot(ctx context.Context, src Source, renew bool) (ta
 	case needed && name.SeqNo < m.Pruned:
 		return nil, false, fmt.Errorf("the ledger is pruned up to entry %d, and the nodes have no snapshot from there on, so nothing could restore the state: "+
 			"keep the earlier backups, and see the nodes' logs", m.Pruned)
+	case needed && name.SeqNo < oldest:
+		return nil, false, fmt.Errorf("%w: the pruned ledger needs a snapshot from after the recovery at entry %d, and the nodes have none yet: back up again while the network serves",
+			ErrChanged, origin)
 	case needed && reach > m.Last:
 		return nil, false, fmt.Errorf("%w: the pruned ledger needs %s, but the complete ledger files end at entry %d, before its evidence: back up again while the network serves",
 			ErrChanged, newest.Name, m.Last)

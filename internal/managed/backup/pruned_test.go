@@ -175,6 +175,32 @@ func TestBackupOfPrunedFilesFailsWithoutTheirSnapshot(t *testing.T) {
 	}
 }
 
+// On hardware, a node refuses a snapshot from before the last recovery, and a pruned ledger cannot stand in for it.
+func TestPrunedBackupGetsASnapshotFromAfterTheLastRecovery(t *testing.T) {
+	t.Parallel()
+	n, st := newPruningNode(t), newMemory()
+	n.prune(15)
+	n.has(earlySnapshot)
+	first := testkit.Must(n.create(st, "first", nil))
+	before := n.about
+	before.Service = first.Check.Services[0].Certificate
+	testkit.Must(Append(t.Context(), st, "live", n, before))
+
+	n.about.Origin = first.Check.Service().Since.SeqNo
+	_, whole := n.create(st, "second", first)
+	_, continuous := Append(t.Context(), st, "live", n, n.about)
+	if !errors.Is(whole, ErrChanged) || !errors.Is(continuous, ErrChanged) {
+		t.Errorf("without such a snapshot: got %v and %v, want that both wait for it", whole, continuous)
+	}
+
+	n.has(earlySnapshot, lateSnapshot)
+	for _, m := range []*Manifest{testkit.Must(n.create(st, "third", first)).Manifest, testkit.Must(Append(t.Context(), st, "live", n, n.about))} {
+		if _, at := m.snapshot(); at < n.about.Origin {
+			t.Errorf("%s has the snapshot at %d, from before the recovery at %d", m.Name, at, n.about.Origin)
+		}
+	}
+}
+
 func TestPrunedFileWithoutAVoteReplacesNothing(t *testing.T) {
 	t.Parallel()
 	n, st := newPruningNode(t), newMemory()

@@ -43,6 +43,8 @@ type About struct {
 	// Horizon is that of the service, or 0. Erased is how far the source has erased its files, as known before they are listed.
 	Horizon synod.SeqNo
 	Erased  Erased
+	// Origin is the first entry after the service's last recovery or resume, or 0 if it is not known.
+	Origin synod.SeqNo
 	// Opening tells Append that the service has never been open, so that its ledger has no recovery shares.
 	Opening bool
 	// Recovering tells Append that Service is not open yet, and so has signed none of the files.
@@ -140,7 +142,7 @@ func (m *Manifest) extend(ctx context.Context, st Store, src Source, about About
 	known := len(chunks)
 	for _, f := range news {
 		sum, err := c.put(ctx, m.key(f.path), f)
-		if errors.Is(err, errSnapshot) && at >= m.Pruned { // the one that it has will do
+		if errors.Is(err, errSnapshot) && at >= m.oldestSnapshot(about.Origin) { // the one that it has will do
 			m.Erased = erased
 			continue
 		}
@@ -194,7 +196,7 @@ func (m *Manifest) plan(ctx context.Context, st Store, src Source, about About) 
 	if err != nil {
 		return nil, err
 	}
-	snapshot, isNewest, err := m.planSnapshot(ctx, src, erases)
+	snapshot, isNewest, err := m.planSnapshot(ctx, src, about.Origin, erases)
 	if err != nil {
 		return nil, err
 	}

@@ -128,7 +128,7 @@ func (r *Runner) rotateAndCopy(ctx context.Context, n model.Network, st backup.S
 	report("CopyFiles", model.OperationRunning, "to "+st.String())
 	about := r.describeBackup(n)
 	about.Region, about.Scheduled, about.Through = in.RestoreRegion, in.Scheduled, synod.SeqNo(commit.seqno)
-	setRetention(&about, retention)
+	r.setRetention(ctx, n, &about, retention)
 	made, err := r.create(ctx, n, st, name, about, base)
 	return made, commit, err
 }

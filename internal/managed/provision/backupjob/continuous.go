@@ -149,7 +149,7 @@ func (r *Runner) extendContinuous(ctx context.Context, n model.Network, st backu
 	if withPiece {
 		about.Committed = synod.SeqNo(commit.seqno)
 	}
-	setRetention(&about, retentionOf(n))
+	r.setRetention(ctx, n, &about, retentionOf(n))
 	about.Number = r.numbering(ctx, st, n.ID, name)
 	m, err := backup.Append(ctx, st, name, src, about)
 	if errors.Is(err, backup.ErrChanged) && about.Horizon > 0 { // the status tells if the backup falls behind

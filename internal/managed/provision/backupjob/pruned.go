@@ -26,24 +26,29 @@ const (
 // readRetention asks the primary, because the network's status may be older than a vote. Without a response, it returns
 // what the status has.
 func (r *Runner) readRetention(ctx context.Context, n model.Network) nodewire.Retention {
-	known := retentionOf(n)
+	var state nodewire.NodeState
+	responded := r.askPrimary(ctx, n, "/node/state", &state)
+	if !responded || state.Retention == nil {
+		return retentionOf(n)
+	}
+	return *state.Retention
+}
+
+// askPrimary reads a resource of an open service, and reports whether it could.
+func (r *Runner) askPrimary(ctx context.Context, n model.Network, path string, into any) bool {
 	primary, ok := primaryOf(n)
 	if !ok || !isOpen(n) {
-		return known
+		return false
 	}
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	c, err := r.o.Operator.Dial(primary.Address, n.Status.ServiceCertificate)
 	if err != nil {
-		return known
+		return false
 	}
 	defer c.Close()
-	var state nodewire.NodeState
-	_, err = c.Get(ctx, "/node/state", &state)
-	if err != nil || state.Retention == nil {
-		return known
-	}
-	return *state.Retention
+	_, err = c.Get(ctx, path, into)
+	return err == nil
 }
 
 func retentionOf(n model.Network) nodewire.Retention {
@@ -66,9 +71,19 @@ func (r *Runner) awaitPruning(ctx context.Context, n model.Network) nodewire.Ret
 	return now
 }
 
-func setRetention(about *backup.About, from nodewire.Retention) {
+// setRetention tells a backup what it must know of a pruned ledger. The certificate does not show a sealed resume, so it
+// asks where the service began.
+func (r *Runner) setRetention(ctx context.Context, n model.Network, about *backup.About, from nodewire.Retention) {
 	about.Horizon = from.Horizon
 	about.Erased = backup.Erased{SeqNo: from.Erased, Time: from.ErasedTime}
+	if from.Horizon == 0 {
+		return
+	}
+	var network nodewire.Network
+	responded := r.askPrimary(ctx, n, "/node/network", &network)
+	if responded && network.CurrentServiceCreateTxID != nil {
+		about.Origin = network.CurrentServiceCreateTxID.SeqNo
+	}
 }
 
 // renewal is a continuous backup that is being copied, and will replace one with transactions that the nodes have erased.
@@ -145,7 +160,7 @@ func (r *Runner) copyRenewal(ctx context.Context, n model.Network) error {
 	}
 	for try := 1; ; try++ {
 		about := r.describeBackup(n)
-		setRetention(&about, r.awaitPruning(ctx, n))
+		r.setRetention(ctx, n, &about, r.awaitPruning(ctx, n))
 		about.Continuous = true
 		about.Committed = synod.SeqNo(r.readCommit(ctx, n).seqno)
 		about.Number = r.numbering(ctx, st, n.ID, next.name)
