@@ -2,6 +2,7 @@ package seat
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -13,6 +14,7 @@ import (
 	"synod"
 	"synod/client"
 	"synod/internal/store/ledger"
+	snapshots "synod/internal/store/snapshot"
 	"synod/internal/store/takeover"
 )
 
@@ -147,6 +149,19 @@ func (d *disk) snapshotDirs() []string {
 		dirs = append(dirs, dir.path(SnapshotsDir))
 	}
 	return dirs
+}
+
+// takeSnapshot gives a directory with a copy of the newest ledger the snapshot to recover from. For a pruned ledger, that
+// of its own node comes first: on hardware, a second recovery refuses even a newer one from before the first.
+func (d *disk) takeSnapshot(ctx context.Context, dir home, certificate string) error {
+	needed, err := snapshots.NeededIn(dir.path(LedgerDir))
+	if err == nil && needed > 0 {
+		err = takeover.NewerSnapshot(ctx, dir.path(SnapshotsDir), dir.path(LedgerDir), certificate, []string{d.best.path(SnapshotsDir)})
+	}
+	if err != nil {
+		return err
+	}
+	return takeover.NewerSnapshot(ctx, dir.path(SnapshotsDir), dir.path(LedgerDir), certificate, d.snapshotDirs())
 }
 
 // isNeeded reports whether a later node may need a directory. The newest one may have fetched a snapshot.

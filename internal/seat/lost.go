@@ -153,7 +153,7 @@ func (h *host) recover(ctx context.Context) (outcome, error) {
 		if err != nil {
 			return err
 		}
-		return takeover.NewerSnapshot(ctx, dir.path(SnapshotsDir), dir.path(LedgerDir), string(previous), d.snapshotDirs())
+		return d.takeSnapshot(ctx, dir, string(previous))
 	})
 	if err != nil {
 		return outcome{}, fmt.Errorf("take over the ledger: %w", err)
