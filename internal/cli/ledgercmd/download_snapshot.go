@@ -20,6 +20,7 @@ import (
 	"synod/internal/store/check"
 	"synod/internal/store/ledger"
 	"synod/internal/store/snapshot"
+	"synod/internal/store/tables"
 	"synod/internal/store/wholefile"
 	"synod/internal/verify/ledgercheck"
 )
@@ -37,12 +38,25 @@ const (
 // baseSnapshot is the snapshot that a copy's pruned files need.
 type baseSnapshot struct {
 	prunedTo synod.SeqNo // 0 if the copy has no pruned file
+	origin   synod.SeqNo // the first entry after the last recovery; 0 if it is not known
 	name     ledger.SnapshotName
 	path     string
 	missing  error // why the service has not sent one
 }
 
-func (b *baseSnapshot) isEnough() bool { return b.name.SeqNo >= b.prunedTo }
+// oldest is the entry at or after which the snapshot must be. On hardware, a node refuses most from before the last recovery.
+func (b *baseSnapshot) oldest() synod.SeqNo { return max(b.prunedTo, b.origin) }
+
+func (b *baseSnapshot) isEnough() bool { return b.name.SeqNo >= b.oldest() }
+
+// findOrigin asks where the service began. One that is not open yet has no snapshot of its own.
+func (d *ledgerCopy) findOrigin(ctx context.Context) {
+	var network nodewire.Network
+	_, err := d.client.Get(ctx, "/node/network", &network)
+	if err == nil && network.ServiceStatus == tables.ServiceOpen && network.CurrentServiceCreateTxID != nil {
+		d.base.origin = network.CurrentServiceCreateTxID.SeqNo
+	}
+}
 
 // findSnapshot takes the newest snapshot of the copy, or else fetches one.
 func (d *ledgerCopy) findSnapshot(ctx context.Context) error {
@@ -57,6 +71,7 @@ func (d *ledgerCopy) findSnapshot(ctx context.Context) error {
 			d.base.name, d.base.path = name, filepath.Join(dir, f.Name())
 		}
 	}
+	d.findOrigin(ctx)
 	if d.base.isEnough() {
 		return nil
 	}
@@ -85,7 +100,7 @@ func (d *ledgerCopy) fetchSnapshot(ctx context.Context, path, dir string) error 
 		return err
 	}
 	name, ok := ledger.ParseSnapshotName(head.Header.Get(snapshotNameHeader))
-	if !ok || !name.Committed || name.SeqNo < d.base.prunedTo {
+	if !ok || !name.Committed || name.SeqNo < d.base.oldest() {
 		return fmt.Errorf("the service offers %.100q", head.Header.Get(snapshotNameHeader))
 	}
 	_, length, _ := strings.Cut(head.Header.Get("content-range"), "/")
