@@ -37,7 +37,6 @@ func TestCommittedFilesAndTheBaseSurviveTwoRecoveries(t *testing.T) {
 	cut := s.record(1, "only in the snapshot").SeqNo
 	s.voteForCut(cut)
 	base := s.awaitErased(s.nodes[0], cut).Snapshot
-	content := testkit.Must(os.ReadFile(s.path("snapshots/" + base)))
 	s = killed(s, s)[0]
 	for _, path := range testkit.Must(filepath.Glob(s.path("ledger/*"))) {
 		name, _ := ledger.ParseName(filepath.Base(path))
@@ -48,16 +47,56 @@ func TestCommittedFilesAndTheBaseSurviveTwoRecoveries(t *testing.T) {
 	s.recoverHere()
 	s.reopen()
 	s.record(2, "after the first recovery")
-
-	// The power is cut before the recovered service has written a snapshot.
-	s = killed(s, s)[0]
-	testkit.NoError(t, os.RemoveAll(s.path("snapshots")))
-	testkit.NoError(t, os.Mkdir(s.path("snapshots"), 0o700))
-	s.write("snapshots/"+base, string(content))
-	s.recoverHere()
+	s = s.recoverFromOnly(base)
 	s.reopen()
 	s.wantRecord(1, "only in the snapshot")
 	s.wantRecord(2, "after the first recovery")
+}
+
+// The managed service opens a recovered service only when all its nodes have joined.
+func TestNodesJoinASecondRecoveryFromTheSameBase(t *testing.T) {
+	tier.Check(t)
+	t.Parallel()
+	for name, open := range map[string]func(*testing.T) *service{
+		"virtual":  func(t *testing.T) *service { s := startSealing(t); s.open(); return s },
+		"hardware": func(t *testing.T) *service { return openOn(t, allowedGuest(t)) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			s := open(t)
+			cut := s.record(1, "only in the snapshot").SeqNo
+			s.voteForCut(cut)
+			base := s.awaitErased(s.nodes[0], cut).Snapshot
+			s = s.recoverFromOnly(base)
+			s.reopen()
+			s.record(2, "after the first recovery")
+			s = s.recoverFromOnly(base)
+			s.governed()
+
+			joined := &service{t: t, app: s.app, dir: t.TempDir(), members: s.members, shares: s.shares, user: s.user, machine: s.machine}
+			joined.write("service_cert.pem", s.ServiceCertificate())
+			joined.joinAt(s)
+			joined.governed()
+			s.reopen()
+			joined.awaitErased(joined.nodes[0], cut)
+			joined.wantRecord(1, "only in the snapshot")
+			joined.wantRecord(2, "after the first recovery")
+		})
+	}
+}
+
+// recoverFromOnly is recover after a power cut that came before any later snapshot was written.
+func (s *service) recoverFromOnly(snapshot string) *service {
+	s.t.Helper()
+	next := killed(s, s)[0]
+	next.machine = s.machine
+	for _, path := range testkit.Must(filepath.Glob(next.path("snapshots/*"))) {
+		if filepath.Base(path) != snapshot {
+			testkit.NoError(s.t, os.Remove(path))
+		}
+	}
+	next.recoverHere()
+	return next
 }
 
 // If a snapshot takes longer than the time between two moves, each one is complete only after the next move.

@@ -27,8 +27,8 @@ type StartSnapshot struct {
 	client *join.Client
 
 	File     *snapshot.File // nil if there is none, or if it is no longer needed
-	SignedBy string         // PEM of the service whose node signed it
-	previous bool           // at a join: signedBy is the previous service. Certificates cannot tell, because they are renewed
+	SignedBy string         // PEM of the service whose node signed it; final before the node serves
+	previous bool           // at a join: signedBy is an earlier service. Certificates cannot tell, because they are renewed
 	Evidence *ledger.Entry  // set for a snapshot of an earlier identity; see snapshot.Origin
 	Digest   [32]byte       // set by ChooseToJoin, or by the first LoadInto
 	Seqno    synod.SeqNo    // seqno of the state with which this node began, 0 without a snapshot; safe to read from any goroutine
@@ -108,7 +108,7 @@ func (s *StartSnapshot) ChooseToRecover(ctx context.Context, previous string) er
 	case err != nil:
 		return err
 	case replay:
-		// Other nodes could not join from this snapshot, and so not at all until the service is open.
+		// Nodes of earlier releases could not join from this snapshot, and so not at all until the service is open.
 		s.SignedBy, s.Evidence = "", nil
 		s.Log.Info(ctx, "Reading the whole ledger: the newest snapshot is from before an earlier recovery", slog.String("file", f.Path))
 		return f.Close()
@@ -156,19 +156,21 @@ func (s *StartSnapshot) logRefused(ctx context.Context, refused []snapshot.Refus
 }
 
 // tryServices calls try with the certificate of the service that this node joins. If the
-// snapshot belongs to another service, it tries the one that this service was recovered from.
+// snapshot belongs to another service, it tries those that this service was recovered from.
 func (s *StartSnapshot) tryServices(ctx context.Context, try func(service string) error) error {
 	s.SignedBy, s.previous = s.Service.PEM(), false
 	err := try(s.SignedBy)
 	if !errors.Is(err, receipt.ErrWrongService) {
 		return err
 	}
-	previous, ok := s.client.PreviousIdentity(ctx)
-	if !ok {
-		return err
+	for _, previous := range s.client.PreviousIdentities(ctx) {
+		s.SignedBy, s.previous = previous, true
+		err = try(previous)
+		if !errors.Is(err, receipt.ErrWrongService) {
+			break
+		}
 	}
-	s.SignedBy, s.previous = previous, true
-	return try(previous)
+	return err
 }
 
 // Trust returns the service and name that the chosen snapshot must match.

@@ -12,6 +12,7 @@ import (
 	"log/slog"
 	"net/http"
 	"net/url"
+	"slices"
 	"time"
 
 	"synod"
@@ -158,26 +159,26 @@ func (j *Client) readResponse(resp *http.Response, text []byte) (*Response, stri
 	}
 }
 
-// PreviousIdentity returns the PEM certificate of the service that this one has recovered.
-// ok is false if there is none.
-func (j *Client) PreviousIdentity(ctx context.Context) (string, bool) {
+// PreviousIdentities returns the PEM certificate of the service that this one has recovered, if there is one. If that
+// had written no snapshot yet, the certificate that has signed the target's snapshot follows.
+func (j *Client) PreviousIdentities(ctx context.Context) []string {
 	client := &http.Client{Transport: transport.Direct(j.TLSConfig()), CheckRedirect: transport.KeepTLS, Timeout: TryTimeout}
 	defer client.CloseIdleConnections()
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, "https://"+j.Config.Command.Join.TargetRPCAddress+"/node/service/previous_identity", nil)
 	if err != nil {
-		return "", false
+		return nil
 	}
 	resp, err := client.Do(req)
 	if err != nil {
 		j.Log.LogAttrs(ctx, slog.LevelWarn, "cannot ask which service was recovered", slog.String("err", err.Error()))
-		return "", false
+		return nil
 	}
 	defer resp.Body.Close()
 	var out nodewire.PreviousIdentity
 	if resp.StatusCode != http.StatusOK || json.NewDecoder(io.LimitReader(resp.Body, identityMax)).Decode(&out) != nil {
-		return "", false
+		return nil
 	}
-	return out.PreviousServiceIdentity, out.PreviousServiceIdentity != ""
+	return slices.DeleteFunc([]string{out.PreviousServiceIdentity, out.SnapshotIdentity}, func(pem string) bool { return pem == "" })
 }
 
 // ProveKey signs this node's key with the service's key. This is possible if an earlier

@@ -3,6 +3,7 @@ package nodeapi
 import (
 	"synod"
 	"synod/app"
+	"synod/internal/crypto/identity"
 	"synod/internal/node/nodewire"
 	"synod/internal/store/tables"
 )
@@ -18,7 +19,7 @@ func (n *API) serviceRoutes(a *app.App) {
 		summary:     "Status, certificate and data of the service",
 		description: "`service_status`, `service_certificate`, `current_view`, `primary_id`, `recovery_count`, `service_data`.",
 	}).ReadOnly()
-	get(a, "/service/previous_identity", previousIdentity, text{
+	get(a, "/service/previous_identity", n.previousIdentity, text{
 		summary:     "Certificate of the service before the last recovery",
 		description: "Status 404 if the service was never recovered.",
 	}).ReadOnly()
@@ -46,9 +47,14 @@ func (n *API) network(c *app.Context) (*nodewire.Network, error) {
 	}, nil
 }
 
-func previousIdentity(c *app.Context) (nodewire.PreviousIdentity, error) {
+func (n *API) previousIdentity(c *app.Context) (nodewire.PreviousIdentity, error) {
 	pem, err := onlyRow[string](c, tables.PreviousServiceIdentity, notRecovered)
-	return nodewire.PreviousIdentity{PreviousServiceIdentity: pem}, err
+	out := nodewire.PreviousIdentity{PreviousServiceIdentity: pem}
+	signer := n.Initial.SignedBy
+	if signer != "" && !identity.SameKey(signer, pem) && !identity.SameKey(signer, n.Service.PEM()) {
+		out.SnapshotIdentity = signer
+	}
+	return out, err
 }
 
 func serviceConfiguration(c *app.Context) (nodewire.ServiceConfiguration, error) {

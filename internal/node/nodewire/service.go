@@ -25,6 +25,8 @@ type ServiceConfiguration tables.ServiceConfig
 // PreviousIdentity is the response to GET /node/service/previous_identity.
 type PreviousIdentity struct {
 	PreviousServiceIdentity string `json:"previous_service_identity"` // PEM
+	// SnapshotIdentity is set if this node began from a snapshot of a service before the previous one. It is PEM.
+	SnapshotIdentity string `json:"snapshot_identity,omitempty"`
 }
 
 // Recovery is the response to GET /node/recovery. client.Recovery explains its fields to users.
