@@ -36,6 +36,9 @@ type Follower struct {
 	ended  bool        // guarded by mu
 	told   synod.SeqNo // guarded by mu; received up to here before the present scan
 	lost   error       // guarded by mu; reason why it has ended for good
+	// keys has the rows that a follower holds while it is behind, in case the horizon overtakes it. It is nil while
+	// live, and in a first read from transaction 1. Guarded by mu.
+	keys map[string]struct{}
 }
 
 // Follow starts a Follower of a map. apply receives the writes. It runs on the goroutine that
@@ -75,7 +78,7 @@ func (h *History) catchUpLater(list ...*Follower) {
 
 // Skip reports that this node has resumed from a snapshot: its ledger lacks the transactions
 // after after, up to upTo. Followers then wait until an operator adds the missing chunks. Call
-// Skip before the hooks of the next commit run.
+// Skip while the store still has the state at after.
 func (h *History) Skip(after, upTo synod.SeqNo) {
 	h.mu.Lock()
 	all := slices.Clone(h.all)
@@ -87,6 +90,7 @@ func (h *History) Skip(after, upTo synod.SeqNo) {
 		f.passed = max(f.passed, upTo)
 		if f.live && !f.ended {
 			f.live, f.upTo, f.told = false, after, after
+			f.noteKeys()
 			behind = append(behind, f)
 		}
 		f.mu.Unlock()
@@ -148,7 +152,7 @@ func (f *Follower) deliver(s scanned) {
 	defer f.mu.Unlock()
 	for _, m := range s.maps {
 		if m.Name == f.mapName && !f.ended && s.id.SeqNo > f.told {
-			f.apply(s.id, m)
+			f.give(s.id, m)
 		}
 	}
 }
@@ -164,6 +168,9 @@ func (f *Follower) reached(upTo synod.SeqNo, caughtUp, hidden bool, err error) b
 	}
 	f.upTo, f.err = max(upTo, f.told), err
 	f.live = caughtUp && upTo >= f.passed && (!hidden || f.public())
+	if f.live {
+		f.keys = nil
+	}
 	return f.live
 }
 

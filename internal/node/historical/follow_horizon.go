@@ -1,8 +1,8 @@
 package historical
 
 import (
-	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 
 	"synod"
@@ -38,7 +38,10 @@ func (f *Follower) cross(tx *kv.Tx, horizon, scanned synod.SeqNo) {
 	switch {
 	case has >= horizon || f.ended || f.skipsGone:
 	case has == 0:
-		f.applyRows(tx, horizon)
+		f.keys = map[string]struct{}{}
+		f.applyRows(tx, 0, horizon)
+	case f.keys != nil:
+		f.applyRows(tx, has, horizon)
 	default:
 		// The store does not say which rows were deleted meanwhile, so the follower would keep them for ever.
 		f.ended = true
@@ -47,23 +50,53 @@ func (f *Follower) cross(tx *kv.Tx, horizon, scanned synod.SeqNo) {
 	}
 }
 
-// applyRows passes on the rows that were last written up to the horizon, as the writes of their transactions. The caller
-// holds mu.
-func (f *Follower) applyRows(tx *kv.Tx, horizon synod.SeqNo) {
-	var rows []savedRow
+// applyRows passes on the rows that were last written after a transaction and up to the horizon, as the writes of their
+// transactions. The horizon's own transaction removes the rows that the store no longer has. The caller holds mu.
+func (f *Follower) applyRows(tx *kv.Tx, after, horizon synod.SeqNo) {
+	changes := map[synod.SeqNo]kv.MapWrites{}
+	gone := maps.Clone(f.keys)
 	tx.EachKey(f.mapName, func(key, value []byte, version synod.SeqNo) bool {
-		if version <= horizon {
-			rows = append(rows, savedRow{key, value, version})
+		delete(gone, string(key))
+		if after < version && version <= horizon {
+			changes[version] = kv.MapWrites{Writes: append(changes[version].Writes, kv.Write{Key: key, Value: value})}
 		}
 		return true
 	})
-	slices.SortStableFunc(rows, func(a, b savedRow) int { return cmp.Compare(a.version, b.version) })
-	var writes []kv.Write
-	for i, row := range rows {
-		writes = append(writes, kv.Write{Key: row.key, Value: row.value})
-		if i+1 == len(rows) || rows[i+1].version != row.version {
-			f.apply(f.h.upTo(row.version), kv.MapWrites{Name: f.mapName, Writes: writes})
-			writes = nil
+	for key := range gone {
+		w := changes[horizon]
+		w.Removes = append(w.Removes, []byte(key))
+		changes[horizon] = w
+	}
+	for _, version := range slices.Sorted(maps.Keys(changes)) {
+		w := changes[version]
+		w.Name = f.mapName
+		f.give(f.h.upTo(version), w)
+	}
+}
+
+// give passes on the writes of a past transaction. The caller holds mu.
+func (f *Follower) give(id synod.TxID, w kv.MapWrites) {
+	if f.keys != nil {
+		for _, row := range w.Writes {
+			f.keys[string(row.Key)] = struct{}{}
+		}
+		for _, key := range w.Removes {
+			delete(f.keys, string(key))
 		}
 	}
+	f.apply(id, w)
+}
+
+// noteKeys records the rows of a follower that has all committed writes. The caller holds mu.
+func (f *Follower) noteKeys() {
+	if f.skipsGone {
+		return
+	}
+	tx := f.h.beginCommitted()
+	defer tx.Release()
+	f.keys = map[string]struct{}{}
+	tx.EachKey(f.mapName, func(key, _ []byte, _ synod.SeqNo) bool {
+		f.keys[string(key)] = struct{}{}
+		return true
+	})
 }

@@ -239,3 +239,54 @@ func TestFollowerGetsTheRowsBeforeTheHorizon(t *testing.T) {
 		t.Errorf("got transaction %d and %v, want %d and an error", upTo, err, all[0])
 	}
 }
+
+func TestFollowerGoesOnAfterACatchUpAcrossTheHorizon(t *testing.T) {
+	p := ccfPast(t)
+	const name = tables.COSERecentProposals
+	horizon := p.last.SeqNo - 1
+	p.moveHorizon(t, horizon)
+	h := p.prune(t, horizon, 0)
+	var mu sync.Mutex
+	rows := map[string]bool{}
+	f := h.Follow(name, func(_ synod.TxID, w kv.MapWrites) {
+		mu.Lock()
+		defer mu.Unlock()
+		for _, row := range w.Writes {
+			rows[string(row.Key)] = true
+		}
+		for _, key := range w.Removes {
+			delete(rows, string(key))
+		}
+	})
+	defer f.Stop()
+	f.mu.Lock()
+	f.passed = p.last.SeqNo // the horizon's row is in the store, but not in the ledger
+	f.mu.Unlock()
+	awaitRows := func() map[string]bool {
+		testkit.Eventually(t, time.Minute, "the follower's last transaction", func() bool {
+			upTo, err := f.UpTo()
+			testkit.NoError(t, err)
+			f.mu.Lock()
+			defer f.mu.Unlock()
+			return upTo == p.last.SeqNo && f.live
+		})
+		mu.Lock()
+		defer mu.Unlock()
+		return maps.Clone(rows)
+	}
+	want := awaitRows()
+
+	// The node has seen only transaction 1, with a row that the service has deleted since.
+	f.mu.Lock()
+	f.live, f.upTo, f.told, f.keys = false, 1, 1, map[string]struct{}{"deleted": {}}
+	rows = map[string]bool{"deleted": true}
+	f.mu.Unlock()
+	h.catchUpLater(f)
+	if got := awaitRows(); len(want) == 0 || !maps.Equal(got, want) {
+		t.Errorf("got the rows %v, want %v", got, want)
+	}
+	h.Skip(1, p.last.SeqNo)
+	if got := awaitRows(); !maps.Equal(got, want) {
+		t.Errorf("after a catch-up: got the rows %v, want %v", got, want)
+	}
+}
