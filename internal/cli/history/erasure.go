@@ -47,7 +47,7 @@ func (e *Erasure) String() string {
 		text += " This does not count the files of the retired " + named(e.Retired) + "."
 	}
 	if e.IsLedger {
-		text += " " + erasure.LedgerNote
+		text = erasure.InLedgerWords(text) + " " + erasure.LedgerNote
 	}
 	return text
 }

@@ -39,7 +39,8 @@ func TestStepsAreToldInWordsAndClaimNoSuccess(t *testing.T) {
 	}
 	for want, steps := range map[string][]armclient.Step{
 		"the keepers have not opened the service\nmembers vote\n": {ended("Wait: Keepers"), {Name: "WaitForMembers", Message: "members vote"}},
-		"": {ended("Wait: Keepers")},
+		"":                                 {ended("Wait: Keepers")},
+		"warning: done\nstarting a node\n": {ended(model.StepHorizonBack), ended("StartNode (Join)")},
 		"starting a node\nretiring node 2: it has ended\n": {ended("StartNode (Join)"), ended("OpenEndpoint"), {Name: "RetireNode 2", Message: "it has ended"}},
 	} {
 		var out strings.Builder

@@ -78,6 +78,9 @@ func stepPrinter(ctx context.Context, env *command.Env) func(*armclient.Operatio
 				said[i] = line
 				fmt.Fprintln(env.Stderr, line)
 			}
+			if s.Name == model.StepHorizonBack && !ended[i] {
+				command.Warn(env, "%s", s.Message)
+			}
 			if !s.EndedAt.IsZero() && !ended[i] {
 				ended[i] = true
 				advanced(ctx)

@@ -108,6 +108,9 @@ const (
 	StepSetAsideNode = "SetAsideNode"
 )
 
+// StepHorizonBack is the step of a restore that only warns, in its message, of a backup from before the last move of the horizon.
+const StepHorizonBack = "MoveHorizonBack"
+
 // RemovedNode returns the ordinal of the node that the step removes. ok is false for other steps.
 func (s OperationStep) RemovedNode() (ordinal string, ok bool) {
 	kind, ordinal, _ := strings.Cut(s.Name, " ")

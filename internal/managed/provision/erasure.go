@@ -60,25 +60,46 @@ func (w *worker) checkBackupRelease(s backupjob.Stage) error {
 	return nil
 }
 
-// stepHorizonBack is the step of a restore that only tells of a backup from before the last move of the horizon.
-const stepHorizonBack = "MoveHorizonBack"
-
-// tellIfHorizonMovesBack records that step. It comes before the restore replaces anything, so the user can still cancel.
+// tellIfHorizonMovesBack records model.StepHorizonBack. It comes before the restore replaces anything, so the user can still cancel.
 func (w *worker) tellIfHorizonMovesBack(ctx context.Context, s backupjob.Stage) {
-	status, voted := w.net.Status, w.net.Status.Retention.OrZero()
-	isOwn := slices.Contains(slices.Concat(status.OwnServices(), status.Inherited), model.ServiceKey(s.Service))
-	if !isOwn || s.Entries >= voted.RecordedAt {
+	networks, err := w.m.o.Store.Networks(ctx, model.Filter{})
+	if err != nil { // a restore must not fail for a warning
+		w.logError(ctx, "failed to find the network of the backup", err)
+	}
+	horizon := undoneHorizon(w.net.Status, networks, s)
+	if horizon == 0 {
 		return
 	}
 	message := fmt.Sprintf("the backup is from before the horizon moved to entry %d, so the restore brings back transactions and rows that were erased. "+
-		"Deletions and votes after the backup are lost: repeat them", voted.Horizon)
-	w.recordStep(ctx, plan.Step{Kind: stepHorizonBack, Ordinal: -1}, model.OperationSucceeded, message)
+		"Deletions and votes after the backup are lost: repeat them", horizon)
+	w.recordStep(ctx, plan.Step{Kind: model.StepHorizonBack, Ordinal: -1}, model.OperationSucceeded, message)
+}
+
+// undoneHorizon returns the horizon that has moved since a backup, or 0. It is that of the network that the restore
+// replaces, or else that of the network that the backup comes from.
+func undoneHorizon(replaced model.Status, networks []model.Network, s backupjob.Stage) uint64 {
+	key := model.ServiceKey(s.Service)
+	var votes []model.Retention
+	if slices.Contains(slices.Concat(replaced.OwnServices(), replaced.Inherited), key) {
+		votes = append(votes, replaced.Retention.OrZero())
+	}
+	for _, n := range networks {
+		if slices.Contains(n.Status.OwnServices(), key) {
+			votes = append(votes, n.Status.Retention.OrZero())
+		}
+	}
+	for _, voted := range votes {
+		if s.Entries < voted.RecordedAt {
+			return voted.Horizon
+		}
+	}
+	return 0
 }
 
 // horizonNote returns what the result of a restore with these steps says of the horizon.
 func horizonNote(steps []model.OperationStep) string {
 	for _, s := range steps {
-		if strings.HasPrefix(s.Name, stepHorizonBack) {
+		if strings.HasPrefix(s.Name, model.StepHorizonBack) {
 			return "; " + s.Message
 		}
 	}

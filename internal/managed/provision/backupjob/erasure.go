@@ -207,6 +207,9 @@ func (r *Runner) ReportErasure(n *model.Network, hasOldDisks bool) {
 		last = search{}
 	}
 	c := historyErased(*s.Retention, last, hasOldDisks)
+	if n.Desired.Kind == model.KindLedger {
+		c.Message = erasure.InLedgerWords(c.Message)
+	}
 	if n.Desired.Kind == model.KindLedger && s.Retention.Erased > 0 {
 		c.Message += " " + erasure.LedgerNote
 	}
@@ -242,7 +245,7 @@ func historyErased(voted model.Retention, s search, hasOldDisks bool) model.Cond
 	if nodes.SeqNo < all.SeqNo {
 		all = nodes
 	}
-	sentences := []string{"Rows deleted " + erasure.Before(all.SeqNo, all.Time) + " are on no node and in no backup of this server."}
+	sentences := []string{"Rows deleted " + erasure.Before(all.SeqNo, all.Time) + " are on no node and in none of this network's backups on this server."}
 	if s.found.Holder != "" {
 		sentences = append(sentences, "Later ones may still be in "+s.found.Holder+".")
 	}

@@ -18,7 +18,7 @@ import (
 
 func TestHistoryErasedNeverClaimsMoreThanIsKnown(t *testing.T) {
 	t.Parallel()
-	const promise = "in no backup of this server"
+	const promise = "in none of this network's backups on this server"
 	cut := model.Retention{UpTo: 50, Horizon: 50, Erased: 50, ErasedTime: 5000}
 	period := model.Retention{PeriodSeconds: 60, Horizon: 50, Erased: 50, ErasedTime: 5000}
 	clean := search{read: time.Unix(1, 0), found: backup.Remains{Erased: backup.Erased{SeqNo: 50, Time: 5000}}}
@@ -72,7 +72,9 @@ func TestSearchNamesABackupUntilItIsDeleted(t *testing.T) {
 	g.n.Status.Retention = &model.Retention{Horizon: 5, Erased: 5}
 	shows("InBackup", m.Name)
 	g.must(g.r.DeleteBackup(t.Context(), model.BackupRecord{Share: m.Name}))
-	shows("Erased", "up to transaction 5")
+	shows("Erased", "Rows deleted up to transaction 5")
+	g.n.Desired.Kind = model.KindLedger
+	shows("Erased", "Entries written up to transaction 5")
 	g.st.trouble = func() error { return errors.New("no route") }
 	g.now = g.now.Add(surveyEvery)
 	shows("CheckFailed", "no route")

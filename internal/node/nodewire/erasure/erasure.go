@@ -2,6 +2,7 @@ package erasure
 
 import (
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -13,6 +14,19 @@ import (
 
 // LedgerNote follows a report on the ready-made ledger, which keeps these in its state.
 const LedgerNote = "Names of collections, tags and digests of sources stay."
+
+// InLedgerWords rewords a report for the ready-made ledger, which deletes no rows: its entries are the transactions that go.
+func InLedgerWords(report string) string {
+	return strings.NewReplacer("Rows deleted ", "Entries written ", "Deleted rows ", "Old entries ").Replace(report)
+}
+
+// loggedID matches a node's ID as its log has it.
+var loggedID = regexp.MustCompile(`n\[[0-9a-f]{64}\]`)
+
+// withShortIDs names the nodes in a node's text as the other lines of a status do.
+func withShortIDs(text string) string {
+	return loggedID.ReplaceAllStringFunc(text, func(id string) string { return words.ShortID(strings.TrimPrefix(id, "n[")) })
+}
 
 // Node is one node's answer.
 type Node struct {
@@ -114,7 +128,7 @@ func (r *Report) Obstacles() (sentences []string) {
 			sentences = append(sentences, "Rows deleted "+Before(r.Horizon, r.HorizonTime)+" are still on "+where+".")
 		}
 		if d.Waiting != "" {
-			sentences = append(sentences, fmt.Sprintf("Retention waits on %s: %.300s.", d.Node, strings.TrimSuffix(d.Waiting, ".")))
+			sentences = append(sentences, fmt.Sprintf("Retention waits on %s: %.300s.", d.Node, strings.TrimSuffix(withShortIDs(d.Waiting), ".")))
 		}
 	}
 	return sentences
