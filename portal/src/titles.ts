@@ -79,9 +79,19 @@ function deletedBy(args: unknown): string {
   return [upTo && `up to ${upTo}`, seconds && `older than ${periodOf(seconds)}`].filter(Boolean).join(', and those ')
 }
 
-// periodOf uses the largest unit that is exact.
+const counted = (n: number, unit: string) => `${n} ${unit}${n === 1 ? '' : 's'}`
+
+// periodOf adds the years from a year on. Whole years have as many leap days as they can have.
 function periodOf(seconds: number): string {
-  const counted = (n: number, unit: string) => `${n} ${unit}${n === 1 ? '' : 's'}`
+  const years = Math.floor(seconds / (365 * 86400))
+  if (years < 1) return exactPeriod(seconds)
+  if (seconds === (years * 365 + Math.ceil(years / 4)) * 86400) return `${exactPeriod(seconds)} (${counted(years, 'year')})`
+  const tenths = Math.round(seconds / ((36525 * 86400) / 1000))
+  return `${exactPeriod(seconds)} (about ${(tenths / 10).toFixed(1)} years)`
+}
+
+// exactPeriod uses the largest unit that is exact.
+function exactPeriod(seconds: number): string {
   if (seconds % 86400 === 0) return counted(seconds / 86400, 'day')
   if (seconds % 3600 === 0) return counted(seconds / 3600, 'hour')
   return counted(seconds, 'second')

@@ -49,8 +49,8 @@ func parsePeriod(text string) (int64, error) {
 			return count * hour, nil
 		case "d":
 			return count * day, nil
-		case "y": // with as many leap days as these years can have, because a period is often a legal minimum
-			return (count*365 + (count+3)/4) * day, nil
+		case "y":
+			return words.Years(count), nil
 		}
 	}
 	return 0, fmt.Errorf("%.40q is not a period: use a whole number of years, days, hours or seconds, such as 7y, 30d, 12h or 90s", text)

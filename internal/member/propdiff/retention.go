@@ -36,12 +36,7 @@ func FromNode(ctx context.Context, cl *client.Client) (*State, error) {
 		return nil, err
 	}
 	s.node = cl
-	var state nodewire.NodeState
-	_, _ = cl.Get(ctx, "/node/state", &state) // without it, the table is empty like others of a partial copy
-	if state.Retention == nil {
-		return s, nil
-	}
-	policy := tables.RetentionPolicy{PeriodSeconds: state.Retention.PeriodSeconds, UpTo: state.Retention.UpTo}
+	policy := retentionAt(ctx, cl) // without it, the table is empty like others of a partial copy
 	if policy == (tables.RetentionPolicy{}) {
 		return s, nil
 	}
@@ -49,8 +44,20 @@ func FromNode(ctx context.Context, cl *client.Client) (*State, error) {
 	return s, s.Add([]kv.MapWrites{{Name: tables.Retention, Writes: []kv.Write{{Key: tables.UnitKey(), Value: row}}}})
 }
 
+// retentionAt returns the retention in force. It is zero if cl is nil, or if the node does not tell.
+func retentionAt(ctx context.Context, cl *client.Client) tables.RetentionPolicy {
+	var state nodewire.NodeState
+	if cl != nil {
+		_, _ = cl.Get(ctx, "/node/state", &state)
+	}
+	if state.Retention == nil {
+		return tables.RetentionPolicy{}
+	}
+	return tables.RetentionPolicy{PeriodSeconds: state.Retention.PeriodSeconds, UpTo: state.Retention.UpTo}
+}
+
 // RetentionWarnings says in sentences what a proposal lets nodes delete, and what follows from that.
-// It asks the service only about a proposal that names a transaction.
+// It asks the service only about a proposal that deletes something.
 func RetentionWarnings(ctx context.Context, cl *client.Client, body []byte) []string {
 	actions, _ := tables.ProposedActions(body) // an unreadable proposal has none
 	var last tables.RetentionPolicy
@@ -59,7 +66,10 @@ func RetentionWarnings(ctx context.Context, cl *client.Client, body []byte) []st
 			last = policyIn(a) // each replaces the one before
 		}
 	}
-	return retentionWarnings(ctx, cl, last)
+	if last == (tables.RetentionPolicy{}) {
+		return nil
+	}
+	return retentionWarnings(ctx, cl, retentionAt(ctx, cl), last)
 }
 
 // policyIn leaves out the values that the shipped action refuses, or takes as not given.
@@ -79,13 +89,18 @@ func policyIn(a tables.ProposedAction) tables.RetentionPolicy {
 func writtenRetention(tx *kv.Tx) (policy tables.RetentionPolicy) {
 	ws := tx.WriteSet()
 	if ws != nil && slices.ContainsFunc(ws.Maps, func(m kv.MapWrites) bool { return m.Name == tables.Retention }) {
-		policy, _, _ = tables.GetJSON[tables.RetentionPolicy](tx, tables.Retention, tables.UnitKey()) // nodes delete nothing for an unreadable row
+		policy = retentionIn(tx)
 	}
 	return policy
 }
 
+func retentionIn(tx *kv.Tx) tables.RetentionPolicy {
+	policy, _, _ := tables.GetJSON[tables.RetentionPolicy](tx, tables.Retention, tables.UnitKey()) // nodes delete nothing for an unreadable row
+	return policy
+}
+
 // retentionWarnings names no date of a transaction if cl is nil.
-func retentionWarnings(ctx context.Context, cl *client.Client, policy tables.RetentionPolicy) (sentences []string) {
+func retentionWarnings(ctx context.Context, cl *client.Client, present, policy tables.RetentionPolicy) (sentences []string) {
 	if policy.PeriodSeconds > 0 {
 		edge := time.Unix(time.Now().Unix()-policy.PeriodSeconds, 0)
 		sentences = append(sentences, fmt.Sprintf("Nodes delete all transactions of applications that are older than %s. Today, that means those before %s. %s",
@@ -97,7 +112,23 @@ func retentionWarnings(ctx context.Context, cl *client.Client, policy tables.Ret
 	if sentences == nil {
 		return nil
 	}
+	if present.PeriodSeconds > 0 && present.PeriodSeconds != policy.PeriodSeconds {
+		sentences = append(sentences, periodEnds(present.PeriodSeconds, policy.PeriodSeconds))
+	}
 	return append(sentences, retentionKeeps, retentionLasts, retentionBinds)
+}
+
+// periodEnds says what becomes of the period in force. A vote replaces the whole retention, which is easy to miss in one for a cut.
+func periodEnds(present, proposed int64) string {
+	then := "later transactions then stay until another vote"
+	switch {
+	case proposed > present:
+		then = "a longer one replaces it"
+	case proposed > 0:
+		then = "a shorter one replaces it"
+	}
+	return fmt.Sprintf("This ends the present period of %s: %s. To keep it, the proposal must have that period (--arg period_seconds=%d).",
+		words.Period(present), then, present)
 }
 
 // dateOf says in a sentence when a transaction was signed, or why that is not known.

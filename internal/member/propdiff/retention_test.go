@@ -42,6 +42,27 @@ actions.set("tidy", { check() {}, run: () => actions.get("set_retention").run({ 
 	}
 }
 
+func TestVoterReadsThatThePresentPeriodEnds(t *testing.T) {
+	s := withConstitution(t, constitutions.Default())
+	tx := s.store.Begin()
+	defer tx.Release()
+	testkit.NoError(t, tables.PutJSON(tx, tables.Retention, tables.UnitKey(), tables.RetentionPolicy{PeriodSeconds: 7200}))
+	testkit.NoError(t, s.store.Commit(tx.WriteSet(), synod.TxID{View: 1, SeqNo: 3}))
+	const ends = "This ends the present period of 2 hours: "
+	for args, want := range map[string]string{
+		`{"up_to":41}`:                       ends + "later transactions then stay until another vote. To keep it, the proposal must have that period (--arg period_seconds=7200).",
+		`{"period_seconds":60}`:              ends + "a shorter one",
+		`{"period_seconds":9000}`:            ends + "a longer one",
+		`{"period_seconds":7200,"up_to":41}`: "",
+	} {
+		body := []byte(`{"actions":[{"name":"set_retention","args":` + args + `}]}`)
+		got := strings.Join(testkit.Must(s.Preview(t.Context(), body)).Lasting, " ")
+		if !strings.Contains(got, want) || strings.Contains(got, ends) != (want != "") {
+			t.Errorf("%s: got %q, want %q", args, got, want)
+		}
+	}
+}
+
 func TestHarmlessRetentionHidesNoLaterOne(t *testing.T) {
 	body := []byte(`{"actions":[{"name":"set_retention","args":{}},{"name":"set_retention","args":{"period_seconds":1}}]}`)
 	for _, got := range []string{DescribedIn("").Title(body, nil), strings.Join(RetentionWarnings(t.Context(), nil, body), " ")} {
