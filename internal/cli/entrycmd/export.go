@@ -112,6 +112,7 @@ func exportTo(ctx context.Context, env *command.Env, l *entries.Ledger, name str
 
 // warnOfExport says where an export has less than the user may expect.
 func warnOfExport(ctx context.Context, env *command.Env, l *entries.Ledger, o entries.ExportOptions, result entries.Exported) {
+	noteHorizon(ctx, env, l, o.Query)
 	if result.WithoutMetadata > 0 {
 		command.Warn(env, "no writer, time or tags are proved for %s that a node of release 0.3.0 wrote or served", command.Counted(result.WithoutMetadata, "entry"))
 	}

@@ -1,6 +1,7 @@
 package entrycmd
 
 import (
+	"context"
 	"crypto/x509"
 	"fmt"
 	"net/url"
@@ -18,6 +19,7 @@ import (
 	"synod/internal/base/textfile"
 	"synod/internal/cli/command"
 	"synod/internal/crypto/identity"
+	"synod/internal/ledgerapp/entries"
 	"synod/internal/ledgerapp/wire"
 )
 
@@ -62,6 +64,15 @@ func selection(cmd *cobra.Command) (url.Values, error) {
 		query.Set("allCollections", "true")
 	}
 	return query, nil
+}
+
+// noteHorizon says if the selected entries may lack some that retention has removed, and reports whether it did.
+func noteHorizon(ctx context.Context, env *command.Env, l *entries.Ledger, query url.Values) (noted bool) {
+	horizon := l.HorizonIn(ctx, query)
+	if horizon > 0 {
+		command.Note(env, "retention has removed the entries up to sequence number %d, so the ledger lists only later ones", horizon)
+	}
+	return horizon > 0
 }
 
 func asItIs(text string) (string, error) { return text, nil }

@@ -50,8 +50,9 @@ Exit code 7: the node lists no entry for the file.`,
 		if err != nil {
 			return err
 		}
+		mayBeGone := noteHorizon(cmd.Context(), env, l, query)
 		if len(found) == 0 {
-			return notFound(a[0], d)
+			return notFound(a[0], d, mayBeGone)
 		}
 		if more && !cmd.Flags().Changed("limit") {
 			command.Warn(env, "the file has more than these %d entries; --limit 0 lists all", *limit)
@@ -61,10 +62,13 @@ Exit code 7: the node lists no entry for the file.`,
 	return c
 }
 
-func notFound(file string, d wire.FileDigest) error {
+func notFound(file string, d wire.FileDigest, mayBeGone bool) error {
 	advice := "if the file was notarized with a salt, pass --salt"
 	if d.Kind == wire.SaltedDigest {
 		advice = "check that the salt is this file's"
+	}
+	if mayBeGone {
+		advice = "retention may have removed its entry. A saved receipt still proves it: use `synod entry verify-file`. Otherwise, " + advice
 	}
 	err := fmt.Errorf("%w: the node lists no entry for %s (%s %x). That is its word, not a proof", command.ErrNotFound, command.InputName(file), d.Kind, d.Value)
 	return hint.Add(err, advice+". One changed byte gives another digest. Entries that a node of release 0.3.0 wrote are not indexed: use `synod entry verify-file`")

@@ -70,6 +70,9 @@ in the pack, and --limit counts lines.`,
 		if err != nil {
 			return err
 		}
+		if next == "" || !*reverse { // otherwise the list has stopped above the horizon
+			noteHorizon(cmd.Context(), env, l, query)
+		}
 		if next != "" && !cmd.Flags().Changed("limit") {
 			command.Warn(env, "the list stops before %s; --limit 0 lists all entries", next)
 		}

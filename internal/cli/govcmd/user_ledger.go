@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 
+	"synod"
 	"synod/client"
 	"synod/internal/base/hint"
 	"synod/internal/crypto/identity"
@@ -78,7 +79,7 @@ func (h *handover) findInLedger(ctx context.Context, certs []*x509.Certificate) 
 	if len(h.roles) > 0 {
 		return certs[0], userRights{roles: h.roles}, nil
 	}
-	var history map[string][]string
+	var history knownRoles
 	if h.administrator == nil {
 		history, err = h.rolesFromHistory(ctx)
 		if err != nil {
@@ -87,7 +88,12 @@ func (h *handover) findInLedger(ctx context.Context, certs []*x509.Certificate) 
 		}
 	}
 	for _, cert := range certs {
-		roles := history[wire.Fingerprint(cert.Raw)]
+		roles, isKnown := history.byID[wire.Fingerprint(cert.Raw)]
+		if !isKnown && history.horizon > 0 {
+			return nil, userRights{}, hint.Add(
+				fmt.Errorf("the user's roles are not known: retention has removed the transactions up to %d, and no later one sets them", history.horizon),
+				"name the roles, for instance with --role Administrator, or let an administrator run the command")
+		}
 		if h.administrator != nil {
 			roles, err = ledgerRoles(ctx, h.administrator, cert)
 		}
@@ -98,35 +104,47 @@ func (h *handover) findInLedger(ctx context.Context, certs []*x509.Certificate) 
 	return nil, userRights{}, nil
 }
 
-// rolesFromHistory returns the present roles of all users, by ID. The application shows them to nobody once the
+// knownRoles has the present roles of the users whose roles were set after the horizon. An earlier grant of the members
+// is still in the ledger, but proves nothing: an administrator may have taken it back in a transaction that is gone.
+type knownRoles struct {
+	byID    map[string][]string
+	horizon synod.SeqNo
+}
+
+// rolesFromHistory returns the present roles of users. The application shows them to nobody once the
 // last administrator's certificate has expired. But a member can follow its public maps, whatever the dates.
-func (h *handover) rolesFromHistory(ctx context.Context) (map[string][]string, error) {
+func (h *handover) rolesFromHistory(ctx context.Context) (knownRoles, error) {
 	key, err := h.conn.Env().Keys().Open(h.voters[0])
 	if err != nil {
-		return nil, err
+		return knownRoles{}, err
 	}
 	member, err := h.dialAs(h.voters[0], key.Certificate)
 	if err != nil {
-		return nil, err
+		return knownRoles{}, err
 	}
 	defer member.Close()
 	newest, err := member.Get(ctx, "/node/network", nil)
 	if err != nil {
-		return nil, err
+		return knownRoles{}, err
 	}
 	// A signature follows each transaction, and shows that the feed has passed it.
 	maps := strings.Join([]string{wire.GrantedMap, wire.AssignedMap, tables.COSESignatures}, ",")
-	roles := map[string][]string{}
+	roles := knownRoles{byID: map[string][]string{}}
 	complete := errors.New("the history is complete")
-	err = member.Follow(ctx, client.Feed{Path: "/node/changes?maps=" + maps, FromStart: true}, func(e client.Event) error {
-		err := applyRoles(roles, e.Data)
+	err = member.Follow(ctx, client.Feed{Path: "/node/changes?maps=" + maps, FromStart: true, SkipGone: true}, func(e client.Event) error {
+		var err error
+		if e.Skipped {
+			roles = knownRoles{byID: map[string][]string{}, horizon: e.ID.SeqNo}
+		} else {
+			err = applyRoles(roles.byID, e.Data)
+		}
 		if err == nil && e.ID.SeqNo >= newest.TxID.SeqNo {
 			return complete
 		}
 		return err
 	})
 	if !errors.Is(err, complete) {
-		return nil, err
+		return knownRoles{}, err
 	}
 	return roles, nil
 }

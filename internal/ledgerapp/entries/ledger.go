@@ -66,6 +66,27 @@ func Open(ctx context.Context, s *client.Service, address string, timeout time.D
 // Private reports whether the node says that it encrypts the entries.
 func (l *Ledger) Private() bool { return l.about.LedgerType == wire.Private }
 
+// HorizonIn returns the horizon if a query may select entries that retention has removed, and else 0.
+func (l *Ledger) HorizonIn(ctx context.Context, query url.Values) synod.SeqNo {
+	if l.about.Horizon == 0 || seqnoOf(query.Get("fromTransactionId")) > l.about.Horizon {
+		return 0
+	}
+	if !query.Has("since") {
+		return l.about.Horizon
+	}
+	// The times of removed entries are gone too. But they are before the range if an entry that is left is before it.
+	hasEarlier := false
+	earlier := url.Values{"allCollections": {"true"}, "until": {query.Get("since")}, "maxpagesize": {"1"}}
+	err := l.Pages(ctx, earlier, func(page []wire.Entry) (bool, error) {
+		hasEarlier = len(page) > 0
+		return !hasEarlier, nil
+	})
+	if err == nil && hasEarlier {
+		return 0
+	}
+	return l.about.Horizon
+}
+
 // TrustedFingerprint returns the fingerprint of the user's first service certificate.
 func (l *Ledger) TrustedFingerprint() string { return l.services[0].Fingerprint() }
 
