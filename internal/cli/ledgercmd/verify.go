@@ -115,7 +115,8 @@ func printReport(ctx context.Context, p *command.Printer, dirs []string, check *
 	switch {
 	case !r.After.IsZero():
 	case prunedTo(r.Chunks) > 0:
-		fmt.Fprintf(w, "recovery  needs more than these files: %s\n", refused)
+		fmt.Fprintf(w, "recovery  also needs a snapshot of entry %d or later, because these files are pruned. This command has checked no snapshot: "+
+			"synod ledger download verifies the one that it keeps in a copy, and synod backup verify that of a backup\n", prunedTo(r.Chunks))
 	case refusal != nil:
 		fmt.Fprintf(w, "recovery  would refuse these files, unless it has a snapshot after the fault: %s\n", refused)
 	case cut.Dropped == 0 && !cut.Damaged:

@@ -9,6 +9,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"strings"
 
 	"synod"
 	"synod/internal/store/hostfile"
@@ -141,6 +142,14 @@ func inFile(err error, file string) error {
 		return fmt.Errorf("read %s: %w", file, err)
 	}
 	bad.File = cmp.Or(bad.File, file)
-	bad.Hint = cmp.Or(bad.Hint, "this is not a ledger file: restore it from a backup or another node")
+	advice := "this is not a ledger file: restore it from a backup or another node"
+	name, _ := ledger.ParseName(filepath.Base(file))
+	switch {
+	case name.Pruned > 0:
+		advice = "this is not the pruned file that its name says, so it was renamed, swapped or changed: restore it from a backup or another node"
+	case strings.HasPrefix(bad.Reason, "the file is pruned"):
+		advice = "this pruned file has the name of a whole one: give it back its name, which ends in .pruned_ and a number, or restore it from a backup or another node"
+	}
+	bad.Hint = cmp.Or(bad.Hint, advice)
 	return bad
 }
