@@ -85,7 +85,8 @@ const counted = (n: number, unit: string) => `${n} ${unit}${n === 1 ? '' : 's'}`
 function periodOf(seconds: number): string {
   const years = Math.floor(seconds / (365 * 86400))
   if (years < 1) return exactPeriod(seconds)
-  if (seconds === (years * 365 + Math.ceil(years / 4)) * 86400) return `${exactPeriod(seconds)} (${counted(years, 'year')})`
+  if (seconds === (years * 365 + Math.ceil(years / 4)) * 86400)
+    return `${exactPeriod(seconds)} (${counted(years, 'year')})`
   const tenths = Math.round(seconds / ((36525 * 86400) / 1000))
   return `${exactPeriod(seconds)} (about ${(tenths / 10).toFixed(1)} years)`
 }
