@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"sync"
 	"testing"
@@ -91,7 +92,9 @@ func TestSharedRiskWithdrawnRowsGo(t *testing.T) {
 	saved := filepath.Join(t.TempDir(), "receipt.json")
 	testkit.NoError(t, os.WriteFile(saved, await("", "GET", "/node/receipt?transaction_id="+tx, http.StatusOK, "").Body, 0o600))
 
-	await(leaving, "POST", round+"/withdrawal", http.StatusNoContent, "")
+	page := testkit.Must(os.ReadFile(testkit.Repo("examples", "shared-risk", "README.md")))
+	withdraw := regexp.MustCompile(`curl .*/withdrawal .*`).Find(page)
+	harness.In(s.Dir).WithEnv(s.env()).Run(t, "sh", "-c", strings.ReplaceAll(string(withdraw), "sandbox/", ""))
 	await(leaving, "POST", round+"/rows", http.StatusNotFound, "")
 	await(leaving, "POST", round+"/earlier-rows", http.StatusOK, "Wohnbau")
 	await(staying, "POST", round+"/earlier-rows", http.StatusNotFound, "")
