@@ -16,6 +16,8 @@ type Erasure struct {
 	Retired []string `json:"retired_nodes,omitempty"`
 	// IsLedger says that the service is the ready-made ledger.
 	IsLedger bool `json:"is_ledger,omitempty"`
+	// HasSeats says that hosts may have the ledgers of their earlier nodes, of which no node knows.
+	HasSeats bool `json:"has_seats,omitempty"`
 }
 
 // FindErasure returns nil, and asks no other node, if the node at cl knows of no vote for retention.
@@ -43,6 +45,9 @@ func FindErasure(ctx context.Context, cl *client.Client) (*Erasure, error) {
 
 func (e *Erasure) String() string {
 	text := e.Report.String()
+	if e.HasSeats && e.Horizon > 0 {
+		text += " Not checked: the earlier ledgers that hosts keep in their seats' directories."
+	}
 	if len(e.Retired) > 0 {
 		text += " This does not count the files of the retired " + named(e.Retired) + "."
 	}

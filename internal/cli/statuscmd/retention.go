@@ -19,6 +19,7 @@ func (s *survey) readRetention(ctx context.Context) error {
 		return err
 	}
 	s.report.Retention = found
+	found.HasSeats = s.report.Seats != nil
 	var constitution []byte
 	err = s.client.Governance(ctx, govwire.ResourceConstitution, &constitution)
 	found.IsLedger = bytes.Contains(constitution, []byte(wire.SetTypeAction))
