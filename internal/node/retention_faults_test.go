@@ -189,7 +189,7 @@ func TestFollowerFetchesNoSnapshotThatWouldFillItsDisk(t *testing.T) {
 	state := s.awaitRetention(follower, "an attempt", func(now *nodewire.Retention) bool {
 		return now.Erased != 0 || strings.Contains(now.Waiting, "free space")
 	})
-	if state.Erased != 0 || slices.ContainsFunc(s.committed(follower), func(name string) bool { return synod.SeqNo(seqnoOf(name)) > cut }) {
+	if state.Erased != 0 || slices.ContainsFunc(s.committed(follower), func(name string) bool { return synod.SeqNo(seqnoOf(name)) > cut }) { //nolint:gosec // a small seqno
 		t.Fatalf("%+v, with the snapshots %v", state, s.committed(follower))
 	}
 	free.Store(1 << 29)

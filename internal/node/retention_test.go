@@ -78,7 +78,7 @@ func TestCutPrunesEveryNodeAndNewNodesStillJoin(t *testing.T) {
 			t.Errorf("%+v, with the files %v; want all up to %d", state, s.files(r, "ledger"), cut)
 		}
 		for _, name := range s.committed(r) {
-			if synod.SeqNo(seqnoOf(name)) < state.RecordedAt {
+			if synod.SeqNo(seqnoOf(name)) < state.RecordedAt { //nolint:gosec // a small seqno
 				t.Errorf("%s is left, although the horizon moved at %d", name, state.RecordedAt)
 			}
 		}

@@ -45,9 +45,17 @@ func describeAll(moves []retentionMove) (texts []string) {
 func retentionPlanOf(seed uint64) []retentionMove {
 	if seed == 0 {
 		return []retentionMove{
-			use{}, use{}, voteForCut{Back: 1},
-			showAuditor{Lie: omission}, showAuditor{Lie: omissionWithoutRecord}, showAuditor{Lie: earlyPruning},
-			reboot{Whole: true}, use{}, voteForCut{}, putBack{}, reboot{Omits: true, Snapshot: true},
+			use{},
+			use{},
+			voteForCut{Back: 1},
+			showAuditor{Lie: omission},
+			showAuditor{Lie: omissionWithoutRecord},
+			showAuditor{Lie: earlyPruning},
+			reboot{Whole: true},
+			use{},
+			voteForCut{},
+			putBack{},
+			reboot{Omits: true, Snapshot: true},
 		}
 	}
 	r := mathrand.New(mathrand.NewPCG(seed, 1)) //nolint:gosec // a seed must repeat

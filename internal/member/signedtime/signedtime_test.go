@@ -24,7 +24,7 @@ func ledgerOf(entries string) *Ledger {
 		for entries[seqno-1] != 's' {
 			seqno++
 		}
-		return Signature{seqno, time.Unix(10*int64(seqno), 0)}, nil
+		return Signature{seqno, time.Unix(10*int64(seqno), 0)}, nil //nolint:gosec // a small seqno
 	}
 	return l
 }

@@ -55,7 +55,7 @@ func TestReadThatTheHorizonOvertakesFails(t *testing.T) {
 	w := newWorld(t)
 	w.fill(nil, 30)
 	n := w.node("1", 8)
-	n.cfg.Horizon = func() synod.SeqNo { return synod.SeqNo(min(w.scanned, 10)) }
+	n.cfg.Horizon = func() synod.SeqNo { return synod.SeqNo(min(w.scanned, 10)) } //nolint:gosec // a small seqno
 	got, err := n.Search(t.Context(), w.all(fmt.Sprint("own", 5)))
 	if !errors.Is(err, app.ErrNotYet) {
 		t.Errorf("got %v and %v, want to be told to retry", got.Found, err)

@@ -26,7 +26,8 @@ func TestPeriodPassesOnlyOnBothClocks(t *testing.T) {
 		"the running time is too big": {[]tables.TimeMark{{Time: founded}}, tables.TimeMark{Time: founded + day, Running: 10 * period}, nil},
 		"a mark from the future holds nothing back": {
 			[]tables.TimeMark{{Time: founded + 3650*day}, {Time: founded + day, Running: day}, {Time: founded + 3*day, Running: 3 * day}},
-			tables.TimeMark{Time: founded + period + 2*day, Running: period + 2*day}, []synod.SeqNo{1, 2},
+			tables.TimeMark{Time: founded + period + 2*day, Running: period + 2*day},
+			[]synod.SeqNo{1, 2},
 		},
 	} {
 		tx := kv.New().Begin()
@@ -56,7 +57,7 @@ func TestMarksFollowThePeriodAndNotTheAge(t *testing.T) {
 			}
 			continue
 		}
-		if age := (hour + 1 - int64(passed[len(passed)-1])) * 3600; age <= period || age > period+day {
+		if age := (hour + 1 - int64(passed[len(passed)-1])) * 3600; age <= period || age > period+day { //nolint:gosec // a small seqno
 			t.Fatalf("in hour %d, the horizon may move to a transaction of %d seconds", hour, age)
 		}
 	}

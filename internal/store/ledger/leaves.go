@@ -112,7 +112,7 @@ func (l *leafReader) next(seqno synod.SeqNo, position uint32) (leaf [32]byte, er
 		return leaf, err
 	}
 	l.digest.Reset()
-	for left := int64(h.size); left > 0; {
+	for left := int64(h.size); left > 0; { //nolint:gosec // a size has 48 bits
 		part, err := l.entries.Peek(int(min(left, scanBuffer)))
 		if err != nil {
 			return leaf, err
@@ -123,7 +123,7 @@ func (l *leafReader) next(seqno synod.SeqNo, position uint32) (leaf [32]byte, er
 		}
 		left -= int64(len(part))
 	}
-	l.at, l.view = l.at+int64(h.size), h.id.View
+	l.at, l.view = l.at+int64(h.size), h.id.View //nolint:gosec // a size has 48 bits
 	return e.leaf([32]byte(l.digest.Sum(nil))), nil
 }
 
@@ -175,7 +175,7 @@ func signatureAt(r io.ReaderAt, at, end int64, seqno synod.SeqNo) (signature *En
 		return nil, 0, err
 	}
 	if !e.IsSignature() {
-		return nil, int64(h.size), nil
+		return nil, int64(h.size), nil //nolint:gosec // a size has 48 bits
 	}
 	if h.size > SignatureMax {
 		return nil, 0, corrupt(at, seqno, "signature transaction of %d bytes", h.size)

@@ -50,7 +50,7 @@ func makeHistory(letters string, size int) history {
 		if letter == 'n' {
 			view++
 		}
-		id := synod.TxID{View: view, SeqNo: synod.SeqNo(i + 1)}
+		id := synod.TxID{View: view, SeqNo: synod.SeqNo(i + 1)} //nolint:gosec // a small seqno
 		public := kv.AppendDomain(ledger.AppendPublicHeader(nil, id.SeqNo, [32]byte{}, sha256.Sum256([]byte(id.String()))), &ws, true)
 		raw := ledger.Build(flags, [16]byte{}, ledger.IV(id), public, cipher)
 		e, _ := ledger.ParseEntry(raw)
@@ -94,7 +94,7 @@ func (h history) wantPruned(t testing.TB, l *ledger.Log, upTo synod.SeqNo) {
 		}
 		testkit.NoError(t, err)
 		for i, e := range got {
-			if !bytes.Equal(e, h.entries[int(seqno)-1+i]) {
+			if !bytes.Equal(e, h.entries[int(seqno)-1+i]) { //nolint:gosec // a small seqno
 				t.Fatalf("entry %d of the read from %d differs", i, seqno)
 			}
 		}

@@ -74,7 +74,7 @@ type seenLeaf struct {
 func (p *prunedWriter) add(e *Entry, offset int64) error {
 	seqno := e.TxID.SeqNo
 	if seqno == p.name.Start {
-		_, _ = p.w.Write(binary.LittleEndian.AppendUint32([]byte(prunedMagic), uint32(e.TxID.View)))
+		_, _ = p.w.Write(binary.LittleEndian.AppendUint32([]byte(prunedMagic), uint32(e.TxID.View))) //nolint:gosec // as in the IV, a view has 32 bits
 	}
 	if e.IsSignature() {
 		if err := p.compareWith(e, offset); err != nil {
@@ -92,8 +92,8 @@ func (p *prunedWriter) add(e *Entry, offset int64) error {
 	if p.at > offsetMax || seqno-p.name.Start > math.MaxUint32 {
 		return fmt.Errorf("write %s: %w", p.name, ErrChunkFull)
 	}
-	p.table = binary.LittleEndian.AppendUint32(p.table, uint32(p.at))
-	p.table = binary.LittleEndian.AppendUint32(p.table, uint32(seqno-p.name.Start))
+	p.table = binary.LittleEndian.AppendUint32(p.table, uint32(p.at))               //nolint:gosec // checked above
+	p.table = binary.LittleEndian.AppendUint32(p.table, uint32(seqno-p.name.Start)) //nolint:gosec // checked above
 	p.at += int64(len(e.Raw))
 	_, err := p.w.Write(e.Raw)
 	return err
@@ -127,6 +127,6 @@ func (p *prunedWriter) finish() error {
 			return corrupt(seen.offset, seen.seqno, "the entry cannot be dropped, because no signature follows it in its file")
 		}
 	}
-	_, _ = p.w.Write(binary.LittleEndian.AppendUint32(p.table, uint32(len(p.table)/rowSize)))
+	_, _ = p.w.Write(binary.LittleEndian.AppendUint32(p.table, uint32(len(p.table)/rowSize))) //nolint:gosec // fewer rows than positions
 	return p.w.Flush()
 }
