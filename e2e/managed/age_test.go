@@ -33,8 +33,9 @@ func TestRoutineJobsReadNoMoreInAnOlderLedger(t *testing.T) {
 		switch {
 		case !isCompared:
 		case strings.Contains(figure.Of, "first backup"):
-			if ratio < 3 {
-				t.Errorf("%s: got %.1f times the bytes, want about 4, or the count misses reads", figure.Of, ratio)
+			// Four times the entries give about three times the bytes, because the job also has a fixed part.
+			if ratio < 2 {
+				t.Errorf("%s: got %.1f times the bytes, want clearly more than the other jobs may have, or the count misses reads", figure.Of, ratio)
 			}
 		case strings.Contains(figure.Of, "replacement"): // the new node fetches old files meanwhile, as fast as the machine allows
 		case ratio > 1.5 && figure.Values["read_mb"]*(1-1/ratio) > proofMB:

@@ -18,7 +18,8 @@ import (
 )
 
 const (
-	ledgerMegabytes = 48
+	// ledgerMegabytes is more than one ledger file of a seat. A host that returns fetches the open file again, and only that.
+	ledgerMegabytes = 136
 	// returnMax is the promise of the guide's reference. A return takes about a tenth of it.
 	returnMax = 30 * time.Second
 )
