@@ -272,18 +272,9 @@ func (b *Backfill) verifyOwn(ctx context.Context, name ledger.Name, at provenRoo
 
 // keptIn is check.KeptIn for the committed state.
 func keptIn(store *kv.Store, name ledger.Name) (check.Kept, error) {
-	for {
-		tx, err := store.BeginAt(store.Compacted().SeqNo)
-		if errors.Is(err, kv.ErrCompacted) {
-			continue // more was committed between the two calls
-		}
-		if err != nil {
-			return check.Kept{}, err
-		}
-		kept, err := check.KeptIn(tx, name)
-		tx.Release()
-		return kept, err
-	}
+	tx := store.BeginCompacted()
+	defer tx.Release()
+	return check.KeptIn(tx, name)
 }
 
 // proven turns the result of check.Before into the root before a file.

@@ -16,7 +16,7 @@ func (h *History) crossHorizon(s *scanner, behind []*Follower) (*scanner, error)
 	if h.cfg.Hidden() {
 		return s, fmt.Errorf("the rows from before the horizon: %w", secrets.ErrNoSecret)
 	}
-	tx := h.beginCommitted()
+	tx := h.cfg.Store.BeginCompacted()
 	defer tx.Release()
 	horizon := h.horizonIn(tx)
 	// A node that has joined gets its oldest file last. Until then the horizon can move, and the rows would be too few.
@@ -92,7 +92,7 @@ func (f *Follower) noteKeys() {
 	if f.skipsGone {
 		return
 	}
-	tx := f.h.beginCommitted()
+	tx := f.h.cfg.Store.BeginCompacted()
 	defer tx.Release()
 	f.keys = map[string]struct{}{}
 	tx.EachKey(f.mapName, func(key, _ []byte, _ synod.SeqNo) bool {

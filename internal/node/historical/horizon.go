@@ -2,7 +2,6 @@ package historical
 
 import (
 	"errors"
-	"fmt"
 	"slices"
 
 	"synod"
@@ -33,7 +32,7 @@ func (h *History) Horizon() synod.TxID {
 // horizon returns the committed horizon, or 0. When it has moved, it first drops what was read before. The caller does
 // not hold mu.
 func (h *History) horizon() synod.SeqNo {
-	tx := h.beginCommitted()
+	tx := h.cfg.Store.BeginCompacted()
 	defer tx.Release()
 	return h.horizonIn(tx)
 }
@@ -54,19 +53,6 @@ func (h *History) horizonIn(tx *kv.Tx) synod.SeqNo {
 	h.dropAll()
 	h.lastHorizon.Store(&horizonRow{string(raw), row.SeqNo})
 	return row.SeqNo
-}
-
-// beginCommitted begins a transaction on the committed state.
-func (h *History) beginCommitted() *kv.Tx {
-	for {
-		tx, err := h.cfg.Store.BeginAt(h.cfg.Store.Compacted().SeqNo)
-		if err == nil {
-			return tx
-		}
-		if !errors.Is(err, kv.ErrCompacted) { // that means that the commit has advanced between the two calls
-			panic(fmt.Sprintf("historical: the store lacks its committed state: %v", err))
-		}
-	}
 }
 
 // gone returns the error for a transaction of an application up to the horizon.

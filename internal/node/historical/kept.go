@@ -171,7 +171,7 @@ type keptCount struct {
 
 // countsAround returns the last row before a transaction, which is zero if there is none, and the next one.
 func (h *History) countsAround(seqno synod.SeqNo) (before, after keptCount, err error) {
-	tx := h.beginCommitted()
+	tx := h.cfg.Store.BeginCompacted()
 	defer tx.Release()
 	into := func(row *keptCount) func(key, value []byte) bool {
 		return func(key, value []byte) bool {

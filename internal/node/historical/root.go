@@ -63,7 +63,7 @@ func (laterError) Unwrap() error { return app.ErrNotYet }
 func (h *History) head() (*head, error) {
 	h.roots.mu.Lock()
 	defer h.roots.mu.Unlock()
-	tx := h.beginCommitted()
+	tx := h.cfg.Store.BeginCompacted()
 	defer tx.Release()
 	var err error
 	if known := h.roots.head; known == nil || !kv.CacheKeyOf(tx).Matches(known.at) {

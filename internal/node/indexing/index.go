@@ -3,7 +3,6 @@ package indexing
 import (
 	"context"
 	"errors"
-	"fmt"
 	"log/slog"
 	"sync/atomic"
 	"time"
@@ -153,16 +152,7 @@ func (ix *Index) directory() (segment.Directory, error) {
 	default:
 		return segment.Directory{}, ErrDiffers
 	}
-	for {
-		tx, err := ix.cfg.Store.BeginAt(ix.cfg.Store.Compacted().SeqNo)
-		if errors.Is(err, kv.ErrCompacted) { // a commit has come in between
-			continue
-		}
-		if err != nil {
-			return segment.Directory{}, fmt.Errorf("read the segments of an index: %w", err)
-		}
-		d := segment.ReadDirectory(tx, ix.segmentTable, ix.prefix)
-		tx.Release()
-		return d, nil
-	}
+	tx := ix.cfg.Store.BeginCompacted()
+	defer tx.Release()
+	return segment.ReadDirectory(tx, ix.segmentTable, ix.prefix), nil
 }

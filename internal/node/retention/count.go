@@ -77,7 +77,7 @@ func (m *Mover) countFile(ctx context.Context, target synod.SeqNo) error {
 
 // recordedCount returns the last committed row up to a seqno. Each horizon has one.
 func (m *Mover) recordedCount(upTo synod.SeqNo) (last count) {
-	tx := beginCommitted(m.Store)
+	tx := m.Store.BeginCompacted()
 	defer tx.Release()
 	tx.RangeReverse(tables.KeptCounts, nil, tables.SeqNoKey(upTo+1), func(key, value []byte) bool {
 		seqno, ok := parseKey(key)

@@ -60,7 +60,7 @@ func (m *Mover) aged(now rows) synod.SeqNo {
 	if now.policy.PeriodSeconds <= 0 {
 		return 0
 	}
-	tx := beginCommitted(m.Store)
+	tx := m.Store.BeginCompacted()
 	defer tx.Release()
 	passed := passedMarks(tx, now.policy.PeriodSeconds, tables.TimeMark{Time: time.Now().Unix(), Running: now.running})
 	if len(passed) == 0 {

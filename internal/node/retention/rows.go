@@ -48,19 +48,8 @@ func unit[T any](tx *kv.Tx, table string) (T, synod.SeqNo) {
 	return row, at
 }
 
-// beginCommitted returns the state at the service commit.
-func beginCommitted(store *kv.Store) *kv.Tx {
-	for {
-		// This fails only if the commit has moved on in between.
-		tx, err := store.BeginAt(store.Compacted().SeqNo)
-		if err == nil {
-			return tx
-		}
-	}
-}
-
 func committedRows(store *kv.Store) rows {
-	tx := beginCommitted(store)
+	tx := store.BeginCompacted()
 	defer tx.Release()
 	return readRows(tx)
 }

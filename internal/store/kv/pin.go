@@ -93,6 +93,14 @@ func (s *Store) BeginAt(seqno synod.SeqNo) (*Tx, error) {
 	return &Tx{store: s, place: at, epoch: s.epoch, pin: s.pins.add(at, false)}, nil
 }
 
+// BeginCompacted starts a transaction on the compacted state, which in a node is that of the service commit. Unlike
+// BeginAt with the result of Compacted, it cannot be overtaken by a commit. Call Release when the transaction is no longer needed.
+func (s *Store) BeginCompacted() *Tx {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return &Tx{store: s, place: s.floor, epoch: s.epoch, pin: s.pins.add(s.floor, false)}
+}
+
 // find returns the place after the transaction seqno. The caller holds mu.
 func (s *Store) find(seqno synod.SeqNo) (place, error) {
 	switch {
