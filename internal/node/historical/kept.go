@@ -1,11 +1,9 @@
 package historical
 
 import (
-	"encoding/json"
 	"errors"
 	"fmt"
 	"slices"
-	"strconv"
 	"sync"
 
 	"synod"
@@ -175,9 +173,11 @@ func (h *History) countsAround(seqno synod.SeqNo) (before, after keptCount, err 
 	defer tx.Release()
 	into := func(row *keptCount) func(key, value []byte) bool {
 		return func(key, value []byte) bool {
-			n, badKey := strconv.ParseUint(string(key), 10, 64)
-			row.seqno = synod.SeqNo(n)
-			err = errors.Join(err, badKey, json.Unmarshal(value, &row.count))
+			var ok bool
+			row.seqno, row.count, ok = tables.ParseKeptCount(key, value)
+			if !ok {
+				err = fmt.Errorf("the row %.40q is no count", key)
+			}
 			return false
 		}
 	}

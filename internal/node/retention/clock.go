@@ -1,12 +1,10 @@
 package retention
 
 import (
-	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
 	"math"
-	"strconv"
 	"time"
 
 	"synod"
@@ -112,13 +110,7 @@ func passedMarks(tx *kv.Tx, period int64, now tables.TimeMark) []synod.SeqNo {
 }
 
 func parseMark(key, value []byte) (seqno synod.SeqNo, mark tables.TimeMark, ok bool) {
-	seqno, ok = parseKey(key)
+	seqno, ok = tables.ParseSeqNoKey(key)
 	err := json.Unmarshal(value, &mark)
 	return seqno, mark, ok && err == nil
-}
-
-// parseKey is the inverse of tables.SeqNoKey.
-func parseKey(key []byte) (synod.SeqNo, bool) {
-	n, err := strconv.ParseUint(string(key), 10, 64)
-	return synod.SeqNo(n), err == nil && bytes.Equal(key, tables.SeqNoKey(synod.SeqNo(n)))
 }

@@ -2,7 +2,6 @@ package retention
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 
@@ -80,10 +79,8 @@ func (m *Mover) recordedCount(upTo synod.SeqNo) (last count) {
 	tx := m.Store.BeginCompacted()
 	defer tx.Release()
 	tx.RangeReverse(tables.KeptCounts, nil, tables.SeqNoKey(upTo+1), func(key, value []byte) bool {
-		seqno, ok := parseKey(key)
-		var kept uint64
-		err := json.Unmarshal(value, &kept)
-		if ok && err == nil {
+		seqno, kept, ok := tables.ParseKeptCount(key, value)
+		if ok {
 			last = count{seqno, kept}
 		}
 		return last.upTo == 0

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"strconv"
 
 	"synod"
 	"synod/internal/store/kv"
@@ -51,10 +50,7 @@ func KeptIn(state *kv.Tx, name ledger.Name) (Kept, error) {
 // firstCount returns the first row of tables.KeptCounts in a range. It counts from entry 1.
 func firstCount(state *kv.Tx, from, to synod.SeqNo) (row Kept, found bool) {
 	state.Range(tables.KeptCounts, tables.SeqNoKey(from), tables.SeqNoKey(to+1), func(key, value []byte) bool {
-		seqno, keyErr := strconv.ParseUint(string(key), 10, 64)
-		row.UpTo = synod.SeqNo(seqno)
-		valueErr := json.Unmarshal(value, &row.Count)
-		found = keyErr == nil && valueErr == nil
+		row.UpTo, row.Count, found = tables.ParseKeptCount(key, value)
 		return !found
 	})
 	return row, found

@@ -1,7 +1,10 @@
 package tables
 
 import (
+	"bytes"
+	"encoding/json"
 	"fmt"
+	"strconv"
 	"strings"
 
 	"synod"
@@ -36,6 +39,19 @@ type TimeMark struct {
 // SeqNoKey returns the key of a row of KeptCounts or RetentionClock. Such keys sort as their numbers do.
 func SeqNoKey(seqno synod.SeqNo) []byte {
 	return fmt.Appendf(nil, "%020d", seqno)
+}
+
+// ParseSeqNoKey is the inverse of SeqNoKey. It accepts only the keys that this returns.
+func ParseSeqNoKey(key []byte) (synod.SeqNo, bool) {
+	n, err := strconv.ParseUint(string(key), 10, 64)
+	return synod.SeqNo(n), err == nil && bytes.Equal(key, SeqNoKey(synod.SeqNo(n)))
+}
+
+// ParseKeptCount reads a row of KeptCounts.
+func ParseKeptCount(key, value []byte) (seqno synod.SeqNo, count uint64, ok bool) {
+	seqno, ok = ParseSeqNoKey(key)
+	err := json.Unmarshal(value, &count)
+	return seqno, count, ok && err == nil
 }
 
 // IsKept reports whether a transaction that writes to a map stays in the ledger below the horizon. That holds for the

@@ -13,7 +13,6 @@ import (
 	"synod/internal/store/check"
 	"synod/internal/store/ledger"
 	"synod/internal/store/tables"
-	"synod/internal/verify/ledgercheck"
 )
 
 // The primary moves the horizon by itself, and what is below it is gone for ever. So each move must follow from the
@@ -32,7 +31,7 @@ func (t *transaction) checkKeptCounts() {
 		t.found(Violation, tables.KeptCounts, string(key), "a count of kept transactions was removed")
 	}
 	for _, w := range m.Writes {
-		seqno, recorded, ok := ledgercheck.ParseKeptCount(w)
+		seqno, recorded, ok := tables.ParseKeptCount(w.Key, w.Value)
 		old, existed := t.before.Get(tables.KeptCounts, w.Key)
 		counted, known := t.keptUpTo(seqno)
 		switch {

@@ -161,7 +161,7 @@ func (t *tally) endFile(c ledger.Chunk) {
 func (t *tally) compareRows(id synod.TxID, rows []kv.Write) {
 	r := &t.Record
 	for _, row := range rows {
-		seqno, recorded, ok := ParseKeptCount(row)
+		seqno, recorded, ok := tables.ParseKeptCount(row.Key, row.Value)
 		counted, known := t.kept.upTo(seqno)
 		switch {
 		case !ok || !known || seqno >= id.SeqNo || r.Wrong != "":
@@ -174,13 +174,6 @@ func (t *tally) compareRows(id synod.TxID, rows []kv.Write) {
 			r.Wrong = fmt.Sprintf("in %s, the service has recorded that it keeps %d of the entries up to %d, but the files have %d", id, recorded, seqno, r.Earlier+counted)
 		}
 	}
-}
-
-// ParseKeptCount reads a row of tables.KeptCounts.
-func ParseKeptCount(row kv.Write) (seqno synod.SeqNo, count uint64, ok bool) {
-	_, keyErr := fmt.Sscanf(string(row.Key), "%d", &seqno)
-	valueErr := json.Unmarshal(row.Value, &count)
-	return seqno, count, keyErr == nil && valueErr == nil && slices.Equal(row.Key, tables.SeqNoKey(seqno))
 }
 
 func (t *tally) moveHorizon(id synod.TxID, rows []kv.Write) {
