@@ -35,7 +35,12 @@ func (e *Entry) Kept() bool {
 	if err != nil {
 		return true
 	}
-	return slices.ContainsFunc(maps, func(m kv.MapWrites) bool { return tables.IsKept(m.Name) })
+	return AreKept(maps)
+}
+
+// AreKept is Entry.Kept for a caller that has already decoded the entry's public domain.
+func AreKept(public []kv.MapWrites) bool {
+	return slices.ContainsFunc(public, func(m kv.MapWrites) bool { return tables.IsKept(m.Name) })
 }
 
 // Tree returns the Merkle tree in a signature transaction, unverified.

@@ -109,7 +109,7 @@ func (t *tally) saved() *Tally {
 // add takes the next entry with its public writes. A run needs the proof only for removed entries that it wants.
 func (t *tally) add(e *ledger.Entry, maps []kv.MapWrites, wanted bool) {
 	seqno := e.TxID.SeqNo
-	t.kept.add(e.Kept())
+	t.kept.add(ledger.AreKept(maps))
 	if e.Pruned {
 		t.addRemoved(seqno, wanted)
 		return
