@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"slices"
 	"strconv"
 	"time"
 
@@ -97,8 +96,8 @@ func (n *Node) withOnlyCopy(err error) error {
 		return err
 	}
 	for _, dir := range append([]string{n.cfg.Ledger.Directory}, n.cfg.Ledger.ReadOnlyDirectories...) {
-		chunks, _, _ := ledger.List(dir) // a directory that cannot be read has an error of its own
-		if slices.ContainsFunc(chunks, func(c ledger.Chunk) bool { return c.Pruned != 0 }) {
+		needed, _ := snapshot.NeededIn(dir) // a directory that cannot be read has an error of its own
+		if needed > 0 {
 			return fmt.Errorf("%w. The ledger has pruned files, so the state is lost without a snapshot: keep a copy of each snapshot that you take away", err)
 		}
 	}

@@ -13,7 +13,7 @@ func IsListed(name string) bool {
 	case Signatures, COSESignatures, Tree, ListSegments, ListBlocks:
 		return false
 	}
-	return strings.HasPrefix(name, PublicPrefix+reservedCategory) || strings.HasPrefix(name, SynodPrefix)
+	return IsKept(name)
 }
 
 // IsOfGovernance reports whether a map is a public table that members govern.

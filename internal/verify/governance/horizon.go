@@ -78,7 +78,7 @@ func (t *transaction) checkHorizon() {
 	}
 }
 
-// reportMove replaces the last event if that is a move too, because a period moves the horizon up to every hour.
+// reportMove replaces the last event if that is a move too, because a period moves the horizon again and again.
 func (t *transaction) reportMove(to synod.SeqNo) {
 	events := t.report.Events
 	if len(events) > 0 && strings.HasPrefix(events[len(events)-1].What, movedHorizon) {
