@@ -7,8 +7,6 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
-	"os"
-	"path/filepath"
 	"strings"
 	"time"
 
@@ -17,11 +15,9 @@ import (
 	"synod/client"
 	"synod/internal/base/ctxtime"
 	"synod/internal/base/hint"
-	"synod/internal/base/textfile"
 	"synod/internal/cli/command"
 	"synod/internal/managed/api"
 	"synod/internal/managed/armclient"
-	"synod/internal/managed/azure"
 	"synod/internal/managed/model"
 )
 
@@ -43,13 +39,15 @@ type limitKey struct{}
 // defaultGroup is the default resource group.
 const defaultGroup = "default"
 
+const serverCAHelp = "CA certificate of the server, PEM, unless this machine trusts that CA (SYNOD_SERVER_CA)"
+
 // newControl adds the flags that name a managed service.
 func newControl(env *command.Env, c *cobra.Command) *control {
 	f := c.Flags()
 	n := &control{env: env, timeoutGiven: func() bool { return f.Changed("timeout") || f.Changed("timeout-seconds") }}
 	f.StringVar(&n.data, "data", command.ServerData(env), "the server's data directory, with the CA certificate and token that are used by default (SYNOD_SERVER_DATA)")
 	f.StringVar(&n.url, "server", env.Getenv("SYNOD_SERVER"), "address of the managed service (default: the server of --data) (SYNOD_SERVER)")
-	f.StringVar(&n.ca, "server-ca", env.Getenv("SYNOD_SERVER_CA"), "CA certificate of the server, PEM (SYNOD_SERVER_CA)")
+	f.StringVar(&n.ca, "server-ca", env.Getenv("SYNOD_SERVER_CA"), serverCAHelp)
 	f.StringVar(&n.tokenFile, "token-file", "", "file with the token to sign in with, or the token itself in SYNOD_TOKEN")
 	f.StringVar(&n.subscription, "subscription", cmp.Or(env.Getenv("SYNOD_SUBSCRIPTION"), model.DefaultSubscription), "subscription (SYNOD_SUBSCRIPTION)")
 	f.DurationVar(&n.timeout, "timeout", defaultTimeout, "time limit, by default without progress; the operation itself continues")
@@ -73,21 +71,7 @@ func (n *control) addGroup(c *cobra.Command) {
 
 // dial makes a client; cancel bounds everything done with it.
 func (n *control) dial(ctx context.Context) (context.Context, *armclient.Client, func(), error) {
-	cfg := armclient.Config{URL: n.address(), APIVersion: azure.OwnVersion, Token: n.env.Getenv("SYNOD_TOKEN")}
-	var err error
-	if cfg.Authority, err = n.read(textfile.ReadPEM, n.ca, "ca.pem"); err != nil {
-		return nil, nil, nil, hint.Add(fmt.Errorf("read the server's CA certificate: %w", err),
-			"pass it with --server-ca, or pass the server's data directory with --data; `synod server` prints both. If no server runs yet, start it in another terminal")
-	}
-	if cfg.Token == "" {
-		token, err := n.read(textfile.Read, n.tokenFile, "token")
-		if err != nil && (n.tokenFile != "" || !errors.Is(err, os.ErrNotExist)) {
-			return nil, nil, nil, fmt.Errorf("read the token: %w", err)
-		}
-		cfg.Token = strings.TrimSpace(string(token))
-	}
-	cfg.Warn = func(text string) { command.Warn(n.env, "the server says: %.300s", text) }
-	c, err := armclient.Dial(cfg)
+	c, err := n.connect(withToken)
 	if err != nil {
 		return nil, nil, nil, err
 	}
@@ -110,23 +94,6 @@ func advanced(ctx context.Context) {
 	if again, ok := ctx.Value(limitKey{}).(func()); ok {
 		again()
 	}
-}
-
-// address is where the server is: what a flag says, or the server that runs on the
-// data directory, or the default.
-func (n *control) address() string {
-	if n.url != "" {
-		return n.url
-	}
-	if info, err := armclient.ReadInfo(n.data); err == nil && info.URL != "" {
-		return info.URL
-	}
-	return "https://" + armclient.DefaultListen
-}
-
-// read reads the named file, or else fallback in the server's data directory.
-func (n *control) read(read func(string) ([]byte, error), name, fallback string) ([]byte, error) {
-	return read(cmp.Or(name, filepath.Join(n.data, fallback)))
 }
 
 // networkName says which network is meant.

@@ -6,14 +6,12 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
-	"os"
 	"strings"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
 	"synod/internal/base/hint"
-	"synod/internal/base/textfile"
 	"synod/internal/cli/command"
 	"synod/internal/managed/armclient"
 	"synod/internal/managed/azure"
@@ -45,7 +43,7 @@ or your flags name. That needs no managed service.`,
 	p := addActivation(env, c, func() []string { return []string{*as} })
 	finish := c.RunE
 	n := &control{env: env, data: command.ServerData(env), timeout: defaultTimeout}
-	c.Flags().StringVar(&n.ca, "server-ca", env.Getenv("SYNOD_SERVER_CA"), "CA certificate of the server, PEM, unless a public CA has issued its certificate (SYNOD_SERVER_CA)")
+	c.Flags().StringVar(&n.ca, "server-ca", env.Getenv("SYNOD_SERVER_CA"), serverCAHelp)
 	c.RunE = func(cmd *cobra.Command, argv []string) error {
 		if len(argv) == 0 {
 			return finish(cmd, argv)
@@ -119,7 +117,7 @@ func (n *control) withProof(ctx context.Context, name string, use func(context.C
 		return err
 	}
 	origin := strings.TrimSuffix(n.address(), "/")
-	cl, err := n.dialWithoutToken(origin)
+	cl, err := n.connect(withoutToken)
 	if err != nil {
 		return err
 	}
@@ -139,13 +137,4 @@ func (n *control) withProof(ctx context.Context, name string, use func(context.C
 		return err
 	}
 	return use(ctx, cl, proof)
-}
-
-// dialWithoutToken is for an address that somebody else may have chosen, and that must not get this user's token.
-func (n *control) dialWithoutToken(origin string) (*armclient.Client, error) {
-	authority, err := n.read(textfile.ReadPEM, n.ca, "ca.pem")
-	if err != nil && (n.ca != "" || !errors.Is(err, os.ErrNotExist)) {
-		return nil, fmt.Errorf("read the server's CA certificate: %w", err)
-	}
-	return armclient.Dial(armclient.Config{URL: origin, Origin: origin, APIVersion: azure.OwnVersion, Authority: authority})
 }

@@ -2,15 +2,12 @@ package managedcmd
 
 import (
 	"errors"
-	"fmt"
 	"net/http"
 	"net/url"
 
 	"github.com/spf13/cobra"
 
-	"synod/internal/base/hint"
 	"synod/internal/base/progress"
-	"synod/internal/base/textfile"
 	"synod/internal/cli/command"
 	"synod/internal/managed/armclient"
 	"synod/internal/managed/portal"
@@ -75,11 +72,15 @@ func (n *control) servePortal(cmd *cobra.Command, p *command.Printer, listen str
 	if err != nil || upstream.Scheme != "https" || upstream.Host == "" {
 		return command.Usagef(cmd, "--connect: want https://host:port")
 	}
-	authority, err := n.read(textfile.ReadPEM, n.ca, "ca.pem")
+	cfg, err := n.connection(withoutToken)
 	if err != nil {
-		return hint.Add(fmt.Errorf("read the server's CA certificate: %w", err), "pass it with --server-ca")
+		return err
 	}
-	pages := portal.LocalServer{Files: n.env.PortalFiles, Listen: listen, Server: upstream, Authority: authority, Log: n.env.Stderr}
+	trust, err := armclient.TLS(cfg.Authority, cfg.AlsoSystem)
+	if err != nil {
+		return err
+	}
+	pages := portal.LocalServer{Files: n.env.PortalFiles, Listen: listen, Server: upstream, Trust: trust, Log: n.env.Stderr}
 	err = pages.Run(progress.Unheard(cmd.Context()), func(address string) error {
 		return p.Line(map[string]string{"url": address}, "%s", address)
 	})

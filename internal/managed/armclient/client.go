@@ -34,6 +34,7 @@ type Config struct {
 
 	URL        string // https://host:port
 	Authority  []byte // CA certificates of the server, PEM; nil for the system's
+	AlsoSystem bool   // accept the system's CAs beside Authority
 	Token      string // sent as a bearer token; "" for none
 	APIVersion string // for calls without their own
 	Origin     string // sent as the header Origin, which the portal needs of a call without a token
@@ -59,13 +60,9 @@ func Dial(cfg Config) (*Client, error) {
 	if base.Scheme != "https" {
 		return nil, fmt.Errorf("invalid server address %q: use https://, because requests contain a token", cfg.URL)
 	}
-	trust := &tls.Config{MinVersion: tls.VersionTLS12}
-	if cfg.Authority != nil {
-		var found bool
-		trust.RootCAs, found = transport.ServerRoots(cfg.Authority)
-		if !found {
-			return nil, errors.New("the server's CA certificate is not PEM")
-		}
+	trust, err := TLS(cfg.Authority, cfg.AlsoSystem)
+	if err != nil {
+		return nil, err
 	}
 	return &Client{base: base, cfg: cfg, http: &http.Client{
 		Transport: transport.New(trust),
@@ -124,7 +121,8 @@ func (u *untrusted) Hint() string {
 	if advice := hint.Certificate(u.error, time.Now(), "give the server a new certificate"); advice != "" {
 		return advice
 	}
-	return "another server may use this address: check --server, and the CA certificate in --server-ca or the data directory"
+	return "if the server, or a proxy in front of it, has a certificate from a CA that this machine does not trust, pass that CA's certificate with --server-ca. " +
+		"Otherwise another server may use this address: check --server, --server-ca and --data"
 }
 
 // noResponse is the error for a request that was sent, but got no response.

@@ -5,5 +5,5 @@
 // What it is not: it keeps no state, and does not retry changes. The types of resources are in
 // package api. It trusts only a server with a certificate from the given authority.
 //
-// Reading order: client.go, operation.go.
+// Reading order: client.go, trust.go, operation.go.
 package armclient

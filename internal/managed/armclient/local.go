@@ -26,6 +26,11 @@ type Info struct {
 	// BrowserCA is the file to install in a browser. Unlike CA, it is valid only for the server's names.
 	BrowserCA          string `json:"browserCa,omitempty"`
 	BrowserFingerprint string `json:"browserCaFingerprint,omitempty"`
+
+	// Certificate is the file tls.certificate. A server with this file has no CA.
+	Certificate string `json:"certificate,omitempty"`
+	// BehindProxy means that a proxy responds at URL, perhaps with a certificate of its own.
+	BehindProxy bool `json:"behindProxy,omitempty"`
 }
 
 // ReadInfo describes the server that runs on a data directory. The error wraps

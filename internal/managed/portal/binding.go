@@ -9,12 +9,18 @@ import (
 	"strings"
 
 	"synod/internal/crypto/trusted"
+	"synod/internal/managed/armclient"
 	"synod/internal/managed/azure"
 )
 
 // A page of synod portal --connect has the same origin for every server. A server could give it another
 // server's challenge, and sign in there with the response. So the local process adds to each challenge the
 // TLS key of the server that sent it, and servers accept only their own key.
+//
+// A command binds its challenge in the same way. It also signs the address that it has called, and for which TLS
+// has verified a certificate. Behind a proxy that ends TLS, the command sees a key that the server does not know.
+// So a server behind a proxy also accepts a proof for the proxy's address, which no other server can obtain without
+// a certificate for that address. The address is from the configuration: the sender chooses the header Host.
 
 const (
 	challengePath = "/portal/v1/challenge"
@@ -47,7 +53,8 @@ func BindChallenge(challenge string, from *tls.ConnectionState) string {
 
 var errOtherServer = &problem{
 	http.StatusForbidden, "OtherServer",
-	"This sign-in is for a server with another TLS key. If a proxy with its own certificate is in front of the managed service, sign in with a token.",
+	"This sign-in is for a server with another TLS key. If a proxy with its own certificate is in front of the managed service, " +
+		"the server's publicUrl must be the proxy's address, and commands must call that address. With synod portal --connect, sign in with a token.",
 }
 
 // ownChallenge returns the challenge of a proof, or an error if the proof was made for another server.
@@ -57,6 +64,8 @@ func (p *Portal) ownChallenge(r *http.Request, proof *azure.KeyProof) (string, e
 	case !bound && proof.Origin != originOf(r):
 		return "", errOtherOrigin
 	case !bound:
+		return challenge, nil
+	case p.c.ProxyOrigin != "" && armclient.Origin(proof.Origin) == p.c.ProxyOrigin:
 		return challenge, nil
 	case p.c.Certificate == nil:
 		return "", errOtherServer

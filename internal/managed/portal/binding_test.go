@@ -79,3 +79,42 @@ func TestSignInIsBoundToItsServer(t *testing.T) {
 	signIn(http.StatusForbidden, s, honest.url, s.challenge())
 	signIn(http.StatusForbidden, s, honest.url, s.challenge(), "Origin", honest.url, "Authorization", "Bearer x")
 }
+
+// TestBehindAProxyASignInIsBoundToItsAddress: a command sees the proxy's key, and signs the proxy's address.
+func TestBehindAProxyASignInIsBoundToItsAddress(t *testing.T) {
+	const public, proxyKey = "https://managed.example", ".key-of-the-proxy"
+	direct := newService(t, nil)
+	config := direct.config
+	config.ProxyOrigin = public
+	handler, err := portal.New(config)
+	if err != nil {
+		t.Fatal(err)
+	}
+	server := httptest.NewTLSServer(handler)
+	t.Cleanup(server.Close)
+	proxied := &service{T: t, url: server.URL, client: server.Client()}
+	key := newBrowserKey(t)
+	cert, err := identity.ParseCertPEM([]byte(key.certificate))
+	if err != nil {
+		t.Fatal(err)
+	}
+	err = direct.store.AddRole(t.Context(), model.RoleAssignment{Principal: model.KeyPrincipal(string(identity.MemberIDOf(cert.Raw))), Role: "reader", Scope: "/"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	send := func(status int, at *service, proof any) {
+		t.Helper()
+		at.want(status, "POST", "/portal/v1/key-codes", body(t, map[string]any{"member": proof}), "Origin", at.url, "Content-Type", "application/json")
+	}
+	proof := key.prove(t, public, proxied.challenge()+proxyKey)
+	send(http.StatusOK, proxied, proof)
+	send(http.StatusUnauthorized, proxied, proof) // once
+	send(http.StatusOK, proxied, key.prove(t, "https://Managed.example:443", proxied.challenge()+proxyKey))
+	// The address in the header Host, which is proxied.url, counts no more than any other.
+	for _, other := range []string{"https://hostile.example", public + ":8443", public + ".hostile.example", "http://managed.example", proxied.url, ""} {
+		send(http.StatusForbidden, proxied, key.prove(t, other, proxied.challenge()+proxyKey))
+	}
+	for _, origin := range []string{public, direct.url, ""} {
+		send(http.StatusForbidden, direct, key.prove(t, origin, direct.challenge()+proxyKey))
+	}
+}

@@ -13,7 +13,6 @@ import (
 	"time"
 
 	"synod/internal/net/forward"
-	"synod/internal/net/transport"
 )
 
 // ErrNotLoopback means that other machines could reach the address for the portal.
@@ -27,20 +26,15 @@ const (
 
 // LocalServer serves the portal's pages on this machine, for a managed service elsewhere.
 type LocalServer struct {
-	Files     fs.FS     // as in Config
-	Listen    string    // loopback address, host:port; port 0 is any free one
-	Server    *url.URL  // of the managed service
-	Authority []byte    // CA certificate of the managed service, PEM
-	Log       io.Writer // receives the log, as text
+	Files  fs.FS       // as in Config
+	Listen string      // loopback address, host:port; port 0 is any free one
+	Server *url.URL    // of the managed service
+	Trust  *tls.Config // verifies the managed service
+	Log    io.Writer   // receives the log, as text
 }
 
 // Run calls started with the address of the pages and serves them until ctx ends.
 func (l *LocalServer) Run(ctx context.Context, started func(address string) error) error {
-	roots, found := transport.ServerRoots(l.Authority)
-	if !found {
-		return errors.New("CA certificate of the server is not PEM")
-	}
-	trust := &tls.Config{RootCAs: roots, MinVersion: tls.VersionTLS12}
 	listener, err := forward.Listen(ctx, l.Listen)
 	if errors.Is(err, forward.ErrNotLoopback) {
 		return ErrNotLoopback
@@ -53,7 +47,7 @@ func (l *LocalServer) Run(ctx context.Context, started func(address string) erro
 	_, port, _ := net.SplitHostPort(at.String()) // a TCP address has one
 	hosts := []string{at.String(), "localhost:" + port}
 	web := &http.Server{
-		Handler:           Local(l.Files, l.Server, trust, hosts, slog.New(slog.NewTextHandler(l.Log, nil))),
+		Handler:           Local(l.Files, l.Server, l.Trust, hosts, slog.New(slog.NewTextHandler(l.Log, nil))),
 		ReadHeaderTimeout: forward.HeaderTimeout, IdleTimeout: localIdleTimeout, MaxHeaderBytes: localHeaderBytesMax,
 	}
 	address := "http://" + at.String() + "/portal/"

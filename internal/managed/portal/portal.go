@@ -45,6 +45,8 @@ type Config struct {
 	Key [32]byte
 	// Certificate returns the server's TLS certificate; nil: keys cannot sign in through a [Local] portal.
 	Certificate func() *x509.Certificate
+	// ProxyOrigin is the configured address of a proxy in front of the server, as armclient.Origin spells it, or "".
+	ProxyOrigin string
 	// Ledger returns the source of a network's ledger files; nil: pages do not show ledgers.
 	Ledger func(ctx context.Context, n model.Network) (backup.Source, error)
 	// AskNode reads a path of a node as a member; nil: pages show no requests, tables and versions.

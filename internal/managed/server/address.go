@@ -15,6 +15,7 @@ import (
 
 	"synod/internal/base/hint"
 	"synod/internal/base/textfile"
+	"synod/internal/managed/armclient"
 	"synod/internal/managed/model"
 	"synod/internal/managed/server/credentials"
 	"synod/internal/store/wholefile"
@@ -86,6 +87,24 @@ func (s *Server) url(at net.Addr) string {
 		}
 	}
 	return "https://" + net.JoinHostPort(host, port)
+}
+
+// proxyOrigin returns the public URL if it cannot lead directly to a server that listens at the address at:
+// the ports differ, or only this machine reaches the server. Otherwise it returns "".
+func (s *Server) proxyOrigin(at net.Addr) string {
+	public, err := url.Parse(s.url(at))
+	if err != nil {
+		return ""
+	}
+	host, port, err := net.SplitHostPort(at.String())
+	if err != nil || s.Config.PublicURL == "" {
+		return ""
+	}
+	isHidden := isLoopback(host) && !isLoopback(strings.ToLower(public.Hostname()))
+	if port == cmp.Or(public.Port(), "443") && !isHidden {
+		return ""
+	}
+	return armclient.Origin(s.Config.PublicURL)
 }
 
 // usedHosts are the hosts that clients have been told to call. Certificates keep them after a change of the address.

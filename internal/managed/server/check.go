@@ -21,6 +21,7 @@ import (
 	"time"
 
 	"synod/internal/base/hint"
+	"synod/internal/base/textfile"
 	"synod/internal/image/vm"
 	"synod/internal/managed/model"
 	"synod/internal/managed/provision/release"
@@ -164,11 +165,15 @@ func (s *Server) checkListen(ctx context.Context) Finding {
 // address.
 func (s *Server) responds(ctx context.Context) bool {
 	pool := x509.NewCertPool()
-	text, err := os.ReadFile(s.path("ca.pem"))
+	text, err := textfile.ReadPEM(cmp.Or(s.Config.TLS.Certificate, s.path("ca.pem")))
 	if err != nil || !pool.AppendCertsFromPEM(text) {
 		return false
 	}
-	web := transport.Direct(&tls.Config{RootCAs: pool, MinVersion: tls.VersionTLS12})
+	trust := &tls.Config{RootCAs: pool, MinVersion: tls.VersionTLS12}
+	if s.Config.TLS.Certificate != "" { // it need not be valid for the address on which the server listens
+		trust.ServerName = hostOf(s.Config.PublicURL)
+	}
+	web := transport.Direct(trust)
 	defer web.CloseIdleConnections()
 	host, port, _ := net.SplitHostPort(s.Config.Listen)
 	if host == "" || net.ParseIP(host).IsUnspecified() {

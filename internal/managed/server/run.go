@@ -10,6 +10,7 @@ import (
 	"net"
 	"net/http"
 	"os"
+	"path/filepath"
 	"strings"
 	"sync"
 	"time"
@@ -86,6 +87,8 @@ type running struct {
 	api       *azure.Server
 	portal    *portal.Portal      // nil if it is disabled
 	exporter  *telemetry.Exporter // nil if logs are not exported
+
+	proxyOrigin string // "" unless clients reach the server through a proxy
 }
 
 // Run starts the server, calls started and serves until ctx ends. Nodes keep running
@@ -110,6 +113,7 @@ func (s *Server) Run(ctx context.Context, started func(*armclient.Info) error) (
 	}
 	defer listener.Close()
 	r := &running{url: s.url(listener.Addr()), log: s.log}
+	r.proxyOrigin = s.proxyOrigin(listener.Addr())
 	config, err := s.open(ctx, r)
 	if r.store != nil {
 		defer func() { err = errors.Join(err, r.store.Close()) }()
@@ -317,6 +321,7 @@ func (s *Server) openPortal(r *running, config *tls.Config) error {
 		Store: r.networks.portalStore(r.store), ARM: r.api, Token: r.token, Key: key, Version: s.Version, Logger: s.log, PublicAudits: s.Config.PublicAudits,
 		Files:        s.PortalFiles,
 		VirtualNodes: r.virtual,
+		ProxyOrigin:  r.proxyOrigin,
 		Certificate:  func() *x509.Certificate { return credentials.Served(config) },
 		Ledger:       r.networks.Ledger, Logs: r.networks.LogFiles, Measurements: r.measurements, AskNode: r.networks.AskNode, Polling: r.networks.Polling, Tables: r.tables,
 		BackupStore: func(n model.Network) (backup.Store, error) {
@@ -336,7 +341,14 @@ func (s *Server) openPortal(r *running, config *tls.Config) error {
 
 // info describes the running server and writes server.json.
 func (s *Server) info(r *running) (*armclient.Info, error) {
-	info := &armclient.Info{URL: r.url, Data: s.Data, Subscription: model.DefaultSubscription}
+	info := &armclient.Info{URL: r.url, Data: s.Data, Subscription: model.DefaultSubscription, BehindProxy: r.proxyOrigin != ""}
+	if s.Config.TLS.Certificate != "" {
+		file, err := filepath.Abs(s.Config.TLS.Certificate)
+		if err != nil {
+			return nil, err
+		}
+		info.Certificate = file
+	}
 	if r.authority != nil {
 		info.CA, info.Fingerprint = s.path("ca.pem"), r.authority.Digest()
 		root, err := r.authority.BrowserRoot(s.hosts(r.used))

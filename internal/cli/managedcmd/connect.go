@@ -1,0 +1,145 @@
+package managedcmd
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"net/netip"
+	"net/url"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"synod/internal/base/hint"
+	"synod/internal/base/textfile"
+	"synod/internal/cli/command"
+	"synod/internal/managed/armclient"
+	"synod/internal/managed/azure"
+)
+
+// credentials says whether a connection may have the user's token.
+type credentials bool
+
+const (
+	withToken credentials = true
+	// withoutToken is for an address that somebody else may have chosen, such as that of an invitation.
+	withoutToken credentials = false
+)
+
+// connect returns a client of the managed service. All commands get theirs here.
+func (n *control) connect(use credentials) (*armclient.Client, error) {
+	cfg, err := n.connection(use)
+	if err != nil {
+		return nil, err
+	}
+	return armclient.Dial(cfg)
+}
+
+// connection decides which address a command calls, which CAs it accepts there, and which token it sends.
+func (n *control) connection(use credentials) (armclient.Config, error) {
+	cfg := armclient.Config{URL: n.address(), APIVersion: azure.OwnVersion}
+	cfg.Warn = func(text string) { command.Warn(n.env, "the server says: %.300s", text) }
+	var err error
+	var localToken string
+	if use == withToken {
+		localToken, err = n.chooseToken(&cfg)
+	} else {
+		cfg.Origin = strings.TrimSuffix(cfg.URL, "/")
+	}
+	if err != nil {
+		return cfg, err
+	}
+	if n.ca != "" {
+		cfg.Token = cmp.Or(cfg.Token, localToken)
+		cfg.Authority, err = textfile.ReadPEM(n.ca)
+		if err != nil {
+			return cfg, unreadCA(err)
+		}
+		return cfg, nil
+	}
+	err = n.trustByDefault(&cfg, localToken)
+	return cfg, err
+}
+
+// chooseToken sets the token that the user has chosen. If there is none, it returns that of the data directory, or "".
+func (n *control) chooseToken(cfg *armclient.Config) (localToken string, err error) {
+	cfg.Token = n.env.Getenv("SYNOD_TOKEN")
+	if cfg.Token != "" {
+		return "", nil
+	}
+	if n.tokenFile != "" {
+		cfg.Token, err = readToken(n.tokenFile)
+		return "", err
+	}
+	localToken, err = readToken(filepath.Join(n.data, "token"))
+	if errors.Is(err, os.ErrNotExist) {
+		return "", nil
+	}
+	return localToken, err
+}
+
+func readToken(file string) (string, error) {
+	text, err := textfile.Read(file)
+	if err != nil {
+		return "", fmt.Errorf("read the token: %w", err)
+	}
+	return strings.TrimSpace(string(text)), nil
+}
+
+// trustByDefault chooses the CAs if the user has named none. The data directory may belong to another server
+// than the one that the user calls. Its token allows everything, so a certificate from one of the system's
+// CAs must not be enough to get that token.
+func (n *control) trustByDefault(cfg *armclient.Config, localToken string) error {
+	ownCA, err := textfile.ReadPEM(filepath.Join(n.data, "ca.pem"))
+	if err != nil && !errors.Is(err, os.ErrNotExist) {
+		return unreadCA(err)
+	}
+	info, notRunning := armclient.ReadInfo(n.data)
+	if err != nil && notRunning != nil && n.url == "" {
+		return unreadCA(err)
+	}
+	cfg.Authority = ownCA
+	isLocalServer := notRunning == nil && (armclient.Origin(info.URL) == armclient.Origin(cfg.URL) || isLoopback(cfg.URL))
+	switch {
+	case isLocalServer:
+		cfg.Token = cmp.Or(cfg.Token, localToken)
+		cfg.AlsoSystem = info.CA == "" || info.BehindProxy
+		if info.Certificate != "" {
+			served, _ := textfile.ReadPEM(info.Certificate) //nolint:errcheck // only the server's user may be allowed to read it
+			cfg.Authority = slices.Concat(served, ownCA)
+		}
+	case localToken != "" && ownCA != nil: // another name of that server, which its own CA must confirm
+		cfg.Token = localToken
+	default:
+		cfg.AlsoSystem = true
+	}
+	return nil
+}
+
+func unreadCA(err error) error {
+	return hint.Add(fmt.Errorf("read the server's CA certificate: %w", err),
+		"name a server on another machine with --server, and its CA with --server-ca unless this machine trusts that CA. "+
+			"For a server on this machine, pass its data directory with --data. If no server runs yet, start `synod server` in another terminal")
+}
+
+func isLoopback(address string) bool {
+	u, err := url.Parse(address)
+	if err != nil {
+		return false
+	}
+	ip, _ := netip.ParseAddr(u.Hostname()) //nolint:errcheck // a name is no address of any kind
+	return ip.IsLoopback() || u.Hostname() == "localhost"
+}
+
+// address is where the server is: what a flag says, or the server that runs on the
+// data directory, or the default.
+func (n *control) address() string {
+	if n.url != "" {
+		return n.url
+	}
+	if info, err := armclient.ReadInfo(n.data); err == nil && info.URL != "" {
+		return info.URL
+	}
+	return "https://" + armclient.DefaultListen
+}

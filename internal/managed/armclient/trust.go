@@ -1,0 +1,46 @@
+package armclient
+
+import (
+	"crypto/tls"
+	"crypto/x509"
+	"errors"
+	"net/url"
+	"strings"
+
+	"synod/internal/net/transport"
+)
+
+var errNotPEM = errors.New("the server's CA certificate is not PEM")
+
+// TLS returns the configuration of a client that accepts the CAs in authority, which is PEM. It accepts
+// the system's CAs if authority is nil, or if alsoSystem is set.
+func TLS(authority []byte, alsoSystem bool) (*tls.Config, error) {
+	config := &tls.Config{MinVersion: tls.VersionTLS12}
+	if authority == nil {
+		return config, nil
+	}
+	roots, found := transport.ServerRoots(authority)
+	if !found {
+		return nil, errNotPEM
+	}
+	config.RootCAs = roots
+	if !alsoSystem {
+		return config, nil
+	}
+	system, err := x509.SystemCertPool()
+	if err == nil { // a container may have no CAs
+		system.AppendCertsFromPEM(authority)
+		config.RootCAs = system
+	}
+	return config, nil
+}
+
+// Origin returns a server's address in one spelling: https://HOST or https://HOST:PORT, in lower case
+// and without the port 443. It returns "" for anything but an HTTPS address.
+func Origin(address string) string {
+	u, err := url.Parse(address)
+	if err != nil || u.Scheme != "https" || u.Host == "" {
+		return ""
+	}
+	return "https://" + strings.TrimSuffix(strings.ToLower(u.Host), ":443")
+}
