@@ -82,6 +82,7 @@ func New(o Options) (*Driver, error) {
 	if o.Attestation, err = attestation(o.Attestation); err != nil {
 		return nil, err
 	}
+	finishAllRemovals(dir)
 	return &Driver{o: o}, nil
 }
 
@@ -258,7 +259,7 @@ func (d *Driver) Stop(ctx context.Context, network string, ordinal int, keepData
 	if wasUnread(home) {
 		return d.moveTo(unreadDir, network, ordinal)
 	}
-	if err := os.RemoveAll(home); err != nil {
+	if err := removeHome(home); err != nil {
 		return fmt.Errorf("remove node %d: %w", ordinal, err)
 	}
 	return nil

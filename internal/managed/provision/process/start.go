@@ -68,7 +68,7 @@ func (d *Driver) Start(ctx context.Context, spec driver.NodeSpec) (driver.Node, 
 	}
 	command, err := d.prepare(ctx, home, ordinal, spec)
 	if err != nil {
-		return driver.Node{}, errors.Join(fmt.Errorf("prepare node %d: %w", ordinal, err), os.RemoveAll(home))
+		return driver.Node{}, errors.Join(fmt.Errorf("prepare node %d: %w", ordinal, err), removeHome(home))
 	}
 	err = wholefile.WriteJSON(filepath.Join(home, "spec.json"), specFile{
 		Kind: spec.Kind, Zone: spec.Zone, Release: spec.Release, StartedAt: time.Now().UTC(), Command: command, Reader: spec.Join.Reader,
@@ -78,7 +78,7 @@ func (d *Driver) Start(ctx context.Context, spec driver.NodeSpec) (driver.Node, 
 		return driver.Node{}, err
 	}
 	if err := d.launch(home, spec, ordinal, bytes); err != nil {
-		return driver.Node{}, errors.Join(fmt.Errorf("start node %d: %w", ordinal, err), os.RemoveAll(home))
+		return driver.Node{}, errors.Join(fmt.Errorf("start node %d: %w", ordinal, err), removeHome(home))
 	}
 	// The node runs now, even if its state cannot be read.
 	n, err := d.node(spec.Network, ordinal)
