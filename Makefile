@@ -32,8 +32,8 @@ SIZES          = FUZZTIME SEEDS HOSTILE_FLAGS YEAR_SEEDS YEAR_EVENTS YEAR_PARALL
 # $(call check,SUITE,VARIABLES) starts tools/check. Not by go run, which would not pass on a signal.
 check          = $(GO) build -o .cache/tools/ ./tools/check && \
                  exec env $(foreach name,$(2),$(name)='$($(name))') .cache/tools/check -suite $(1) -only '$(ONLY)' -skip '$(SKIP)'
-# Another version of Go makes a release with other bytes.
-RELEASE_GO    ?= go1.26.12
+# Another version of Go makes a release with other bytes. .github/actions/setup names the same version.
+RELEASE_GO    ?= go1.27.5
 OUT           ?= dist
 KEY           ?=
 URL           ?=
@@ -345,9 +345,9 @@ benchmarks:
 # What single guides ask for
 .PHONY: vulncheck promises bench-managed linked kube helm kubernetes-shell image-parts image
 
-# Known vulnerabilities in the Go code that ships; needs the internet.
+# Known vulnerabilities in the Go code that ships, with the standard library of releases; needs the internet.
 vulncheck: generate
-	for module in . operator; do $(GO) -C $$module run $(GOVULNCHECK) ./... || exit; done
+	for module in . operator; do GOTOOLCHAIN=$(RELEASE_GO) $(GO) -C $$module run $(GOVULNCHECK) ./... || exit; done
 
 # With each release: add new names to the files of promises.
 promises: generate

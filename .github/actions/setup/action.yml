@@ -5,8 +5,7 @@ runs:
   steps:
     - uses: actions/setup-go@v7
       with:
-        go-version: "1.26"
-        check-latest: true # govulncheck also judges the standard library
+        go-version: "1.27.5" # RELEASE_GO in the Makefile, so that CI tests what a release ships
     - uses: actions/setup-node@v7
       with:
         node-version: 22
