@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-func withTime(value string) []byte { return defaultWith(`"time": ` + value + `,`) }
+func withTime(value string) []byte { return defaultWith(`"time": `+value+`,`, "") }
 
 func TestOnlyTheDocumentNamesTimeServers(t *testing.T) {
 	values := []byte("{" + joinCommand + "}")

@@ -234,6 +234,46 @@ func TestEndorsementRequestsMatchCCFs(t *testing.T) {
 	}
 }
 
+// TestTHIMIsTheLastResort has the order and the retries of the measured image. Outside Azure,
+// another service can have THIM's address.
+func TestTHIMIsTheLastResort(t *testing.T) {
+	guest := simulate(t)
+	vcek, chain := pem.Decode(guest.Chip.Endorsements())
+	for name, x := range map[string]struct {
+		status int
+		body   []byte
+		works  bool
+		takes  time.Duration // after the other servers
+	}{
+		"Azure":           {200, fmt.Appendf(nil, `{"vcekCert":%q,"certificateChain":%q}`, pem.EncodeToMemory(vcek), chain), true, 0},
+		"unknown path":    {404, nil, false, 9 * time.Second},
+		"another service": {200, []byte(`{"name": "other"}`), false, 0},
+	} {
+		cfg := &config.Attestation{EndorsementsCache: t.TempDir()}
+		for _, kind := range []string{"AMD", "Azure", "THIM"} {
+			server := config.EndorsementsServer{Type: kind, URL: strings.ToLower(kind) + ".invalid", RetriesMax: config.DefaultEndorsementsRetries}
+			cfg.EndorsementsServers = append(cfg.EndorsementsServers, server)
+		}
+		synctest.Test(t, func(t *testing.T) {
+			time.Sleep(time.Until(time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC))) // certificates are valid by then
+			var othersFailed time.Time
+			w := &web{t: t, hosts: []string{"amd.invalid:443", "azure.invalid:443", "thim.invalid:80"}}
+			w.response = func(r *http.Request) (int, []byte, http.Header) {
+				if r.URL.Hostname() == "thim.invalid" {
+					return x.status, x.body, nil
+				}
+				othersFailed = time.Now()
+				return 404, nil, nil
+			}
+			_, err := find(t, bare(guest, w), cfg).Attest(t.Context(), attest.ReportData{})
+			took := time.Since(othersFailed)
+			if (err == nil) != x.works || took != x.takes {
+				t.Errorf("%s: got %v after %v more, want success (%t) after %v", name, err, took, x.works, x.takes)
+			}
+		})
+	}
+}
+
 // TestEachServerIsRetriedBeforeTheNext: each server is asked once and then as often as configured,
 // with pauses; then the next one is.
 func TestEachServerIsRetriedBeforeTheNext(t *testing.T) {
