@@ -58,6 +58,12 @@ func TestContainersKeepSeatsUnderOnePolicy(t *testing.T) {
 	has(calls, false, `["bankseat1"`, `["bankseat2"`)
 	a.checkGroup("settings.json")
 	has(read(a.dir, "bank/policy.json"), true, "registry/synod:1")
+	has(calls, true, "--enable-stdio")
+	has(calls, false, "--save-to-file")
+	policy := read(a.dir, "bank/policy.rego")
+	if policy != `"registry/synod:1"` {
+		t.Errorf("got the security policy %q, want it without confcom's messages and newlines", policy)
+	}
 
 	a.put("trusted", "")
 	a.put("quorum", "")

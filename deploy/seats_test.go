@@ -252,3 +252,28 @@ func TestAzuresSizeIsCheckedAndRemembered(t *testing.T) {
 		t.Errorf("want the size of the earlier run:\n%s", calls)
 	}
 }
+
+func TestAzureGetsNoRangesThatOverlap(t *testing.T) {
+	t.Parallel()
+	for given, want := range map[string]string{
+		"203.0.113.7,203.0.113.0/24,203.0.113.255/32,203.0.113.128/25": "203.0.113.0/24",
+		"192.0.2.128/25,192.0.2.0/25,192.0.2.127,198.51.100.0":         "192.0.2.128/25,192.0.2.0/25,198.51.100.0",
+		"192.0.2.1,192.0.2.1/32,192.0.2.10":                            "192.0.2.1,192.0.2.10",
+		"192.0.2.200/24,192.0.2.3":                                     "192.0.2.200/24",
+		"203.0.113.0/24,0.0.0.0/0":                                     "0.0.0.0/0",
+		"wrong,192.0.2.0/24,192.0.2.0/33,wrong":                        "wrong,192.0.2.0/24,192.0.2.0/33", // Azure names these
+	} {
+		dir := t.TempDir()
+		out, _ := script(t, "azure-vms", dir)("CLIENTS=" + given) // it stops at the first node, which nobody trusts
+		calls := read(dir, "calls")
+		if !strings.Contains(calls, " clients="+want+" ") {
+			t.Errorf("%s: want the clients %s:\n%s\n%s", given, want, calls, out)
+		}
+	}
+
+	a := newAccount(t, "azure-vms", "1", "2", "3")
+	calls := a.up(1, "the first node is not verified", "CLIENTS=203.0.113.0/24,203.0.113.7", "PEERS=192.0.2.1,192.0.2.0/24,198.51.100.1")
+	if !strings.Contains(calls, `clients=203.0.113.0/24 nodes=[0] seat=true zone=1 peers=["192.0.2.0/24","198.51.100.1"]`) {
+		t.Errorf("want a seat's rules without overlaps:\n%s", calls)
+	}
+}

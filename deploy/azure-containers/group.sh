@@ -39,9 +39,11 @@ write_security_policy() {
     | .name = "node" | .properties.confidentialComputeProperties.ccePolicy = ""
     | .properties.containers[0].properties |= if $command == [] then del(.command) else .command = $command end
     | .properties.volumes[0].secret = {} | .properties.volumes[1].azureFile[] = "none")' "$here/template.json" >"$work/template.json"
-  rm -f "$work/unchecked.rego"
+  # Without --enable-stdio, a later confcom may write a policy under which az container logs shows nothing.
   az confcom acipolicygen --template-file "$work/template.json" --parameters "$work/parameters.json" --tar "$work/image.tar" \
-    --outraw --save-to-file "$work/unchecked.rego" 2>&1 | tee "$work/confcom.log"
+    --outraw --enable-stdio 2>&1 >"$work/confcom.out" | tee "$work/confcom.log"
   grep -q 'read from local tar file' "$work/confcom.log" || fail "confcom has not read $ARCHIVE, so its policy may describe another image"
+  # confcom prints three newlines after the policy, which would change the digest.
+  jq -Rsj 'rtrimstr("\n\n\n")' "$work/confcom.out" >"$work/unchecked.rego"
   mv "$work/unchecked.rego" "$work/policy.rego"
 }

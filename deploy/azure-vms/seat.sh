@@ -8,7 +8,7 @@ need_section azure_cvm
 # deploy NODES creates the seat's resources: with the machine for [0]. For [], it leaves any machine as it is.
 deploy() {
   az deployment group create --resource-group "$GROUP" --name "$resources" --template-file "$here/template.json" \
-    --parameters "name=$resources" "clients=$CLIENTS" "nodes=$1" seat=true "zone=$zone" "peers=$peers" "generation=$generation" "size=$size" \
+    --parameters "name=$resources" "clients=$clients" "nodes=$1" seat=true "zone=$zone" "peers=$(without_overlaps <<<"$peers")" "generation=$generation" "size=$size" \
     --query properties.outputs --output json
 }
 

@@ -10,6 +10,23 @@ size=${VM_SIZE:-$size}
 [[ $size =~ ^Standard_[DE]C[0-9]+i?ad?s_v[0-9]+$ ]] || fail "VM_SIZE is \"$size\": want one with AMD SEV-SNP, such as Standard_DC2as_v5 or Standard_DC2as_v6"
 echo "$size" >"$work/size"
 
+# without_overlaps reads a JSON array of addresses and CIDR ranges, and prints those that lie in no other entry.
+# Azure refuses a firewall rule whose ranges overlap, such as an office's range and a keeper in that office.
+without_overlaps() {
+  jq -c '
+    def bounds: capture("^(?<address>[0-9]+([.][0-9]+){3})(/(?<bits>[12]?[0-9]|3[0-2]))?$")
+      | pow(2; 32 - (.bits // "32" | tonumber)) as $size
+      | (reduce (.address | split(".")[] | tonumber) as $byte (0; . * 256 + $byte)) as $address
+      | ($address / $size | floor) * $size
+      | {from: ., to: (. + $size)};
+    def covers($outer; $inner): $outer.text == $inner.text
+      or ($outer.from and $inner.from and $outer.from <= $inner.from and $inner.to <= $outer.to);
+    reduce (.[] | {text: .} + (bounds // {})) as $new ([];
+      if any(covers(.; $new)) then . else map(select(covers($new; .) | not)) + [$new] end)
+    | map(.text)'
+}
+clients=$(jq -cn --arg ranges "${CLIENTS:-}" '$ranges | split(",")' | without_overlaps | jq -r 'join(",")')
+
 if [ -n "${PARTIES:-}" ]; then
   . "$here/../seats.sh"
   . "$here/seat.sh"
@@ -23,7 +40,7 @@ stay_in "VMs in the group $GROUP"
 # deploy NODE... creates what all nodes share, and these nodes. It prints the template's outputs.
 deploy() {
   az deployment group create --resource-group "$GROUP" --name "$NAME" --template-file "$here/template.json" \
-    --parameters "name=$NAME" "clients=$CLIENTS" "nodes=$(jq -cn '$ARGS.positional' --jsonargs "$@")" "size=$size" \
+    --parameters "name=$NAME" "clients=$clients" "nodes=$(jq -cn '$ARGS.positional' --jsonargs "$@")" "size=$size" \
     --query properties.outputs --output json
 }
 
