@@ -98,6 +98,11 @@ func TestMetricsOfRelease020Stay(t *testing.T) {
 		`synod_node_request_seconds_bucket{network="bank",node="0",le="+Inf"} 3`, `synod_node_request_seconds_count{network="bank",node="0"} 3`)
 }
 
+func TestSigningTimeIsAlsoInSeconds(t *testing.T) {
+	text := scraped(t.Context(), t, networkWith(t, "bank", responsesOf020))
+	wantLines(t, text, "# TYPE synod_node_signing_seconds_total counter", `synod_node_signing_seconds_total{network="bank",node="0"} 1e-06`)
+}
+
 func TestOnlyNodesThatShouldRunAreDown(t *testing.T) {
 	paused, retired := networkWith(t, "paused", nil), networkWith(t, "retired", nil)
 	paused.Status.RunningState, retired.Status.Nodes[0].Role = model.RunningPaused, model.RoleRetired

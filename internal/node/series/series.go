@@ -69,7 +69,7 @@ var figures = []struct{ name, path, help string }{
 	{"synod_node_waiting_for_commit", "synod.waiting_for_commit", "Requests that wait for a commit."},
 	{"synod_node_committed_seqno", "synod.committed_seqno", "Sequence number of the last committed transaction."},
 	{"synod_node_signatures_total", "synod.signatures", "Signatures that the node has written."},
-	{"synod_node_signing_us", "synod.signing_us", "Time spent on signing since the start, in microseconds."},
+	{"synod_node_signing_us", "synod.signing_us", "Deprecated: the same as synod_node_signing_seconds_total, in microseconds."},
 	{"synod_node_ledger_first_seqno", "synod.ledger_first_seqno", "Transaction from which on the node's ledger has no gap."},
 	{"synod_node_ledger_damaged", "synod.ledger_damaged", "1 if a ledger file is missing or damaged."},
 	{"synod_node_ledger_scrubbed", "synod.ledger_scrubbed", "1 once the node has checked all its ledger files for damage."},
@@ -111,6 +111,9 @@ func (a Answers) Samples() []Sample {
 	out := []Sample{Up(true)}
 	for _, f := range figures {
 		out = find(out, Sample{Name: f.name, Help: f.help}, all, f.path)
+	}
+	if microseconds, ok := own["signing_us"].(float64); ok {
+		out = append(out, Sample{Name: "synod_node_signing_seconds_total", Help: "Time spent on signing.", Value: microseconds / 1e6})
 	}
 	if id, ok := own["state_limit_node"].(string); ok {
 		out = append(out, Sample{Name: "synod_node_state_limit_node", Help: "1 for the voter whose memory sets the limit of the state.", Labels: []Label{{"voter", id}}, Value: 1})
