@@ -277,8 +277,9 @@ bench: build clients setup $(PACKAGES_DEPS) ## measure the speed, beside peers
 	tools/bench $(if $(CCF_BIN),--ccf-bin '$(CCF_BIN)') $(BENCH_FLAGS)
 
 # KEY=FILE signs the files and tags the Go module. URL=ADDRESS is where users will find them.
+# MAINTAINER='NAME <ADDRESS>' is for the Linux packages.
 release: image-parts ## all files of a release into dist/
-	GOTOOLCHAIN=$(RELEASE_GO) $(GO) -C tools/release run ./cmd/release -out '$(OUT)' -key '$(KEY)' -url '$(URL)' $(RELEASE_FLAGS)
+	GOTOOLCHAIN=$(RELEASE_GO) $(GO) -C tools/release run ./cmd/release -out '$(OUT)' -key '$(KEY)' -url '$(URL)' -maintainer "$$MAINTAINER" $(RELEASE_FLAGS)
 
 # Further stages of make release-check
 .PHONY: mutants hostile hostile-mutants verifier-mutants year-mutants fuzz chaos soak ccf-suites schemathesis engine-check image-test release-test benchmarks

@@ -19,15 +19,19 @@ import (
 // TestPackages tests the packages of two versions.
 func TestPackages(t *testing.T) {
 	tier.Search(t, "make release-test")
-	first, err := linuxpkg.Build(staged(t, "0.2.0"), t.TempDir())
+	first, err := linuxpkg.Build(staged(t, "0.2.0"), linuxpkg.NoMaintainer, t.TempDir())
 	if err != nil {
 		t.Fatal(err)
 	}
-	next, err := linuxpkg.Build(staged(t, "0.2.1"), t.TempDir())
+	next, err := linuxpkg.Build(staged(t, "0.2.1"), linuxpkg.NoMaintainer, t.TempDir())
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Run("deb", func(t *testing.T) { testDeb(t, first[0], next[0]) })
+	t.Run("lintian", func(t *testing.T) {
+		// A release strips its binaries, and make build does not.
+		run(t, "lintian", "--fail-on", "error", "--suppress-tags", "unstripped-binary-or-object", first[0])
+	})
 	t.Run("rpm", func(t *testing.T) { testRPM(t, first[1], next[1]) })
 }
 

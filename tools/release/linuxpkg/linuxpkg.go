@@ -43,7 +43,8 @@ const user = "synod"
 const seatUser = "synod-seat"
 
 // Build writes the packages of a stage into the directory out, and returns their paths.
-func Build(s stage.Stage, out string) ([]string, error) {
+// maintainer must pass CheckMaintainer.
+func Build(s stage.Stage, maintainer, out string) ([]string, error) {
 	if s.OS != "linux" {
 		return nil, fmt.Errorf("packages for %s: only Linux has .deb and .rpm", s.OS)
 	}
@@ -56,9 +57,13 @@ func Build(s stage.Stage, out string) ([]string, error) {
 	if err := os.CopyFS(dir, own); err != nil {
 		return nil, err
 	}
+	err = writeChangelog(filepath.Join(dir, "files", "changelog.gz"), s, maintainer)
+	if err != nil {
+		return nil, err
+	}
 	var made []string
 	for _, format := range []string{"deb", "rpm"} {
-		name, err := build(s, format, filepath.Join(dir, "files"), out)
+		name, err := build(s, maintainer, format, filepath.Join(dir, "files"), out)
 		if err != nil {
 			return nil, fmt.Errorf("%s for %s: %w", format, s.Arch, err)
 		}
@@ -67,7 +72,7 @@ func Build(s stage.Stage, out string) ([]string, error) {
 	return made, nil
 }
 
-func build(s stage.Stage, format, own, out string) (name string, err error) {
+func build(s stage.Stage, maintainer, format, own, out string) (name string, err error) {
 	packager, err := nfpm.Get(format)
 	if err != nil {
 		return "", err
@@ -78,7 +83,7 @@ func build(s stage.Stage, format, own, out string) (name string, err error) {
 	}
 	info := nfpm.WithDefaults(&nfpm.Info{
 		Name: "synod", Arch: s.Arch, Platform: s.OS, Version: s.Version, MTime: s.Time,
-		Maintainer: "Synod maintainers", Vendor: "Synod", License: "Apache-2.0", Section: "net", Priority: "optional",
+		Maintainer: maintainer, Vendor: "Synod", License: "Apache-2.0", Section: "net", Priority: "optional",
 		Description: `governed, replicated service for several parties
 Synod runs one service for several parties who do not fully trust each other.
 It speaks the formats and protocols of CCF, the Confidential Consortium
@@ -93,7 +98,8 @@ one node of a ledger that needs no application.`,
 				PreInstall: filepath.Join(own, "preinstall.sh"), PostInstall: filepath.Join(own, "postinstall.sh"),
 				PreRemove: filepath.Join(own, "preremove.sh"), PostRemove: filepath.Join(own, "postremove.sh"),
 			},
-			Deb: nfpm.Deb{Compression: "zstd", Predepends: []string{"passwd"}},
+			// dpkg reads zstd only since Debian 12, and lintian refuses it.
+			Deb: nfpm.Deb{Compression: "gzip", Predepends: []string{"passwd"}},
 			RPM: nfpm.RPM{Compression: "zstd", BuildHost: "synod", Summary: "Governed, replicated service for several parties"},
 		},
 	})
@@ -131,6 +137,11 @@ func list(s stage.Stage, format, own string) (files.Contents, error) {
 	add(files.TypeFile, filepath.Join(own, "synod-sev.rules"), "/usr/lib/udev/rules.d/40-synod-sev.rules", "root", 0o644)
 	add(files.TypeFile, filepath.Join(own, "tdx.conf"), "/usr/share/synod/systemd/tdx.conf", "root", 0o644)
 	add(files.TypeConfigNoReplace, filepath.Join(own, "needrestart.conf"), "/etc/needrestart/conf.d/synod.conf", "root", 0o644)
+	if format == "deb" {
+		add(files.TypeFile, filepath.Join(own, "copyright"), "/usr/share/doc/synod/copyright", "root", 0o644)
+		add(files.TypeFile, filepath.Join(own, "changelog.gz"), "/usr/share/doc/synod/changelog.gz", "root", 0o644)
+		add(files.TypeFile, filepath.Join(own, "lintian-overrides"), "/usr/share/lintian/overrides/synod", "root", 0o644)
+	}
 	// Configurations can contain credentials of stores and log receivers.
 	add(files.TypeDir, "", "/etc/synod", user, 0o750)
 	add(files.TypeDir, "", "/etc/synod/nodes", user, 0o750)
@@ -162,7 +173,7 @@ func installed(name, format string) string {
 	case dir == "share/completions/fish/":
 		return "/usr/share/fish/vendor_completions.d/" + base
 	case name == "share/doc/LICENSE" && format == "deb":
-		return "/usr/share/doc/synod/copyright"
+		return "" // the file copyright points to Debian's own copy
 	case name == "share/doc/LICENSE":
 		return "/usr/share/licenses/synod/LICENSE"
 	case strings.HasPrefix(name, "share/doc/"):

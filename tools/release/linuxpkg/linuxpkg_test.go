@@ -45,7 +45,7 @@ func newStage(t *testing.T) stage.Stage {
 // of CPUs.
 func TestPackagesAreReproducible(t *testing.T) {
 	first, second := t.TempDir(), t.TempDir()
-	made, err := Build(newStage(t), first)
+	made, err := Build(newStage(t), NoMaintainer, first)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -53,7 +53,7 @@ func TestPackagesAreReproducible(t *testing.T) {
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(runtime.NumCPU() + 1))
 	var again []string
 	synctest.Test(t, func(t *testing.T) { // where it is the year 2000
-		if again, err = Build(newStage(t), second); err != nil {
+		if again, err = Build(newStage(t), NoMaintainer, second); err != nil {
 			t.Fatal(err)
 		}
 	})
@@ -72,7 +72,7 @@ func TestPackagesAreReproducible(t *testing.T) {
 func TestPackagesAreOnlyForLinux(t *testing.T) {
 	s := newStage(t)
 	s.OS = "darwin"
-	if made, err := Build(s, t.TempDir()); err == nil {
+	if made, err := Build(s, NoMaintainer, t.TempDir()); err == nil {
 		t.Errorf("made %v for darwin", made)
 	}
 }
@@ -88,7 +88,7 @@ func TestDebAndRPMInstallTheSameFiles(t *testing.T) {
 		{"README.md", "/usr/share/doc/synod/README.md", "/usr/share/doc/synod/README.md"},
 		{"examples/kit/README.md", "/usr/share/doc/synod/examples/kit/README.md", "/usr/share/doc/synod/examples/kit/README.md"},
 		{"docs/start/install.md", "/usr/share/doc/synod/docs/start/install.md", "/usr/share/doc/synod/docs/start/install.md"},
-		{"share/doc/LICENSE", "/usr/share/doc/synod/copyright", "/usr/share/licenses/synod/LICENSE"},
+		{"share/doc/LICENSE", "", "/usr/share/licenses/synod/LICENSE"},
 	} {
 		if deb, rpm := installed(c.name, "deb"), installed(c.name, "rpm"); deb != c.deb || rpm != c.rpm {
 			t.Errorf("%s is installed as %s (deb) and %s (rpm), want %s and %s", c.name, deb, rpm, c.deb, c.rpm)
@@ -146,5 +146,32 @@ func TestSystemdUnderstandsEachLine(t *testing.T) {
 	out, err := exec.CommandContext(t.Context(), analyze, args...).CombinedOutput() //nolint:gosec // the test's own files
 	if err != nil || bytes.Contains(out, []byte("synod")) {
 		t.Errorf("got %v: %s", err, out)
+	}
+}
+
+func TestUnitsLoadTheDriverOfTheGuestDevice(t *testing.T) {
+	for _, unit := range []string{"synod-server.service", "synod-node@.service", SeatUnit} {
+		text, err := Unit(unit)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, key := range []string{"Wants", "After"} {
+			if !regexp.MustCompile(`(?m)^` + key + `=.*modprobe@sev_guest\.service`).Match(text) {
+				t.Errorf("%s lacks %s=modprobe@sev_guest.service, so its DeviceAllow can miss /dev/sev-guest", unit, key)
+			}
+		}
+	}
+}
+
+func TestMaintainerHasANameAndAnAddress(t *testing.T) {
+	for maintainer, valid := range map[string]bool{
+		NoMaintainer: true, "Ops' team <ops@example.com>": true,
+		"": false, "Team": false, "ops@example.com": false, "<ops@example.com>": false, "Team <ops>": false,
+		"Team\nEssential: yes <ops@example.com>": false,
+	} {
+		err := CheckMaintainer(maintainer)
+		if (err == nil) != valid {
+			t.Errorf("%q: got %v", maintainer, err)
+		}
 	}
 }

@@ -10,6 +10,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"flag"
@@ -32,6 +33,7 @@ const platforms = "linux/amd64,linux/arm64,darwin/amd64,darwin/arm64,windows/amd
 
 type options struct {
 	out, key, url string
+	maintainer    string
 	image         imageParts
 	platforms     []string
 }
@@ -41,10 +43,12 @@ func main() {
 	flag.StringVar(&o.out, "out", "dist", "`directory` for the release, from the root of the source. An earlier release in it is replaced")
 	flag.StringVar(&o.key, "key", "", "sign the sums with the private key in this `file`: PEM, or cosign's with its password in COSIGN_PASSWORD")
 	flag.StringVar(&o.url, "url", "", "`address` of the directory from which users will download the release, for the Homebrew formula")
+	flag.StringVar(&o.maintainer, "maintainer", "", "`name <address>` of whoever answers for the .deb and .rpm. By default they have an address under .invalid")
 	flag.StringVar(&o.image.dir, "parts", ".cache/image/parts", "`directory` with the parts of the measured image, from make image-parts")
 	flag.BoolVar(&o.image.own, "own-parts", false, "accept other parts than the pinned ones, for a trial")
 	list := flag.String("platforms", platforms, "`list` of GOOS/GOARCH")
 	flag.Parse()
+	o.maintainer = cmp.Or(o.maintainer, linuxpkg.NoMaintainer)
 	o.platforms = strings.Split(*list, ",")
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM) // else large temporary files stay
 	defer stop()
@@ -66,6 +70,9 @@ func run(ctx context.Context, o options) error {
 		}
 	}
 	if err := checkURL(o.url); err != nil {
+		return err
+	}
+	if err := linuxpkg.CheckMaintainer(o.maintainer); err != nil {
 		return err
 	}
 	if err := keepDownloads(ctx); err != nil {
@@ -107,7 +114,7 @@ func run(ctx context.Context, o options) error {
 		}
 		stages = append(stages, s)
 	}
-	if err := b.pack(ctx, dist, stages, o.url); err != nil {
+	if err := b.pack(ctx, dist, stages, o); err != nil {
 		return err
 	}
 	if err := sum(dist, signer); err != nil {
@@ -129,7 +136,7 @@ func run(ctx context.Context, o options) error {
 }
 
 // pack writes all files of a release except its sums.
-func (b *builder) pack(ctx context.Context, dist string, stages []stage.Stage, url string) error {
+func (b *builder) pack(ctx context.Context, dist string, stages []stage.Stage, o options) error {
 	var linux []stage.Stage
 	var values *pack.Values
 	for _, s := range stages {
@@ -149,7 +156,7 @@ func (b *builder) pack(ctx context.Context, dist string, stages []stage.Stage, u
 				return err
 			}
 		}
-		if _, err := linuxpkg.Build(s, dist); err != nil {
+		if _, err := linuxpkg.Build(s, o.maintainer, dist); err != nil {
 			return err
 		}
 	}
@@ -173,7 +180,7 @@ func (b *builder) pack(ctx context.Context, dist string, stages []stage.Stage, u
 	if err := writePolicy(dist, b.source, b.binaries, values); err != nil {
 		return err
 	}
-	return writeFormula(dist, url, b.source, stages)
+	return writeFormula(dist, o.url, b.source, stages)
 }
 
 // replaceable returns an error if out has anything but a release: files that its sums do not

@@ -12,18 +12,33 @@ configure | [1-9]*) ;;
 *) exit 0 ;;
 esac
 
+# permitted UNIT ACTION asks policy-rc.d, with which an administrator on Debian forbids packages to start and stop
+# services. deb-systemd-invoke asks it too, but would not start a disabled server again that this script has stopped.
+permitted() {
+  [ -x /usr/sbin/policy-rc.d ] || return 0
+  /usr/sbin/policy-rc.d "$1" "$2" || [ $? != 101 ]
+}
+
 if [ -d /run/systemd/system ]; then
   systemctl daemon-reload
   # Not the seats: hosts that upgrade at the same time would lose the quorum.
-  systemctl try-restart 'synod-keeper@*' || echo "A keeper did not start. Read its log: journalctl -u 'synod-keeper@*'" >&2
+  if permitted synod-keeper@.service restart; then
+    systemctl try-restart 'synod-keeper@*' || echo "A keeper did not start. Read its log: journalctl -u 'synod-keeper@*'" >&2
+  else
+    echo "policy-rc.d forbids a restart, so running keepers keep the earlier binary. Restart them: systemctl try-restart 'synod-keeper@*'"
+  fi
   if [ -e /dev/sev-guest ] || [ -e /dev/sev ]; then # apply the new rules. Containers have no udev
     { udevadm control --reload && udevadm trigger --settle --sysname-match=sev-guest --sysname-match=sev; } || true
   fi
   case "$(systemctl show --property ActiveState --value synod-server)" in
   inactive | failed) ;;
   *)
-    : >$stopped
-    systemctl stop synod-server
+    if permitted synod-server.service stop && permitted synod-server.service start; then
+      : >$stopped
+      systemctl stop synod-server
+    else
+      echo "policy-rc.d forbids a restart, so the server keeps the earlier binary. Restart it: systemctl restart synod-server"
+    fi
     ;;
   esac
 fi
@@ -57,7 +72,11 @@ if [ -n "$earlier" ]; then
 fi
 
 if [ -e $stopped ]; then
-  systemctl start synod-server || echo "The server did not start. Read its log: journalctl -u synod-server" >&2
+  if permitted synod-server.service start; then
+    systemctl start synod-server || echo "The server did not start. Read its log: journalctl -u synod-server" >&2
+  else
+    echo "policy-rc.d forbids a start, so the server stays stopped. Start it: systemctl start synod-server"
+  fi
   rm $stopped
 fi
 

@@ -10,10 +10,10 @@ Synod's ledgers and keys stay in /var/lib/synod. To delete them for good: rm -r 
 TEXT
   fi
   if [ -n "$(ls -A /var/lib/synod-keeper 2>/dev/null)" ]; then
-    echo "The keepers are stopped, and their keys stay in /var/lib/synod-keeper. To end a delegation: synod keeper revoke"
+    echo "The keepers' keys stay in /var/lib/synod-keeper. To end a delegation: synod keeper revoke"
   fi
   if [ -n "$(ls -A /var/lib/synod-seat 2>/dev/null)" ]; then
-    echo "The seats are stopped, and their keys and ledgers stay in /var/lib/synod-seat. Each service lacks a node until its seat runs again, or members remove it."
+    echo "The seats' keys and ledgers stay in /var/lib/synod-seat. Each service lacks a node until its seat runs again, or members remove it."
   fi
   nodes=$(find /proc -maxdepth 1 -name '[1-9]*' -user synod 2>/dev/null | wc -l)
   if [ "$nodes" -gt 0 ]; then
