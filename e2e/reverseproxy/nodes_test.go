@@ -111,7 +111,7 @@ func TestNginxPassesThrough(t *testing.T) {
 	t.Parallel()
 	s := startService(t)
 	p := newProxy(t, s.addresses...)
-	p.startNginx(t, block(t, "nginx", "stream {"))
+	p.startNginx(t, block(t, "nginx", "proxy_pass synod;"))
 	checkPassThrough(t, s, p)
 }
 

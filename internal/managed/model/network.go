@@ -209,6 +209,10 @@ type Status struct {
 	IdentityServiceURI string `json:"identityServiceUri,omitempty"`
 	// ReadersURI is the address that leads to the read replicas; "" for a network without any.
 	ReadersURI string `json:"readersUri,omitempty"`
+	// While AppURI and ReadersURI are names at a shared port, these are the addresses of the network alone, which
+	// work too. Otherwise they are "".
+	PortURI        string `json:"portUri,omitempty"`
+	ReadersPortURI string `json:"readersPortUri,omitempty"`
 
 	ServiceCertificate string     `json:"serviceCertificate,omitempty"` // PEM
 	PreviousIdentities []Identity `json:"previousIdentities,omitempty"` // oldest first

@@ -57,7 +57,8 @@ func (p *Portal) auditRecord(w http.ResponseWriter, r *http.Request) error {
 		return err
 	}
 	i := slices.IndexFunc(all, func(n model.Network) bool {
-		return want != "" && !n.Desired.Deleted && strings.EqualFold(strings.TrimRight(n.Status.AppURI, "/"), want)
+		isWanted := func(uri string) bool { return strings.EqualFold(strings.TrimRight(uri, "/"), want) }
+		return want != "" && !n.Desired.Deleted && (isWanted(n.Status.AppURI) || isWanted(n.Status.PortURI))
 	})
 	if i < 0 || !p.mayAudit(r, all[i]) {
 		return errNotAudited

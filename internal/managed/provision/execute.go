@@ -121,8 +121,9 @@ func (w *worker) startNode(ctx context.Context, s plan.Step) error {
 	}
 	spec := driver.NodeSpec{
 		Network: w.name, Zone: s.Zone, Release: rel, Kind: s.NodeKind, Curve: w.net.Curve(),
-		CertificateDays: w.net.Desired.CertificateDays, Hosts: w.m.o.Hosts, Placement: s.Placement, Voters: w.net.Desired.NodeCount,
+		CertificateDays: w.net.Desired.CertificateDays, Placement: s.Placement, Voters: w.net.Desired.NodeCount,
 		NetworkSince: w.net.CreatedAt, Provisional: w.seen.Fresh,
+		Hosts: slices.Concat(w.m.o.Hosts, w.m.o.SharedPort.CertificateHosts(w.name)),
 	}
 	switch s.NodeKind {
 	case driver.KindStart:

@@ -27,7 +27,7 @@ func asInCertificate(host string) string {
 }
 
 func (w *worker) observeHost(ctx context.Context) plan.Host {
-	h := plan.Host{Name: w.m.host}
+	h := plan.Host{Name: w.m.host, Chosen: w.m.o.SharedPort.Hosts(w.name)}
 	if naming, ok := w.m.o.Driver.(driver.Naming); ok {
 		hosts, err := naming.Hosts(ctx, w.name)
 		if err != nil { // repairs do not depend on the names

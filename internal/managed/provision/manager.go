@@ -51,6 +51,8 @@ type Options struct {
 	PortsFrom, PortsTo         int
 	// Hosts are additional names and addresses in the nodes' certificates, such as earlier values of EndpointHost.
 	Hosts []string
+	// SharedPort gives each network a name at the portal's port. It may be nil.
+	SharedPort *endpoint.SharedPort
 	// IdentityURI returns the address from which clients get a network's certificate.
 	IdentityURI func(network model.NetworkID) string
 	// LogExport returns why the last export of a network's log lines failed; "" if it succeeded. It
@@ -123,7 +125,7 @@ func New(o Options) (*Manager, error) {
 		host = asInCertificate(o.EndpointHost)
 		others := slices.DeleteFunc(slices.Clone(o.Hosts), func(other string) bool { return other == host })
 		o.Hosts = append([]string{host}, others...)
-		o.Endpoints = &endpoint.Proxies{Bind: o.EndpointBind, Host: o.EndpointHost, From: o.PortsFrom, To: o.PortsTo, Assigned: assignedURIs(o.Store)}
+		o.Endpoints = &endpoint.Proxies{Bind: o.EndpointBind, Host: o.EndpointHost, From: o.PortsFrom, To: o.PortsTo, Assigned: assignedURIs(o.Store), Shared: o.SharedPort}
 	}
 	o.Operator.WarnUnlessPolling(o.Log)
 	m := &Manager{o: o, host: host, workers: map[string]*worker{}, backups: backupjob.New(backupjob.Options{
@@ -135,13 +137,13 @@ func New(o Options) (*Manager, error) {
 	return m, nil
 }
 
-// assignedURIs returns a function that lists the addresses of all networks in a store.
+// assignedURIs returns a function that lists the addresses with the ports of all networks in a store.
 func assignedURIs(store Store) func(context.Context) ([]string, error) {
 	return func(ctx context.Context) ([]string, error) {
 		networks, err := store.Networks(ctx, model.Filter{})
 		uris := make([]string, 0, 2*len(networks))
 		for _, n := range networks {
-			uris = append(uris, n.Status.AppURI, n.Status.ReadersURI)
+			uris = append(uris, cmp.Or(n.Status.PortURI, n.Status.AppURI), cmp.Or(n.Status.ReadersPortURI, n.Status.ReadersURI))
 		}
 		return uris, err
 	}

@@ -111,10 +111,14 @@ func (s *Server) proxyOrigin(at net.Addr) string {
 type usedHosts struct {
 	Server   []string `json:"server"`
 	Networks []string `json:"networks"`
+	// Domains are the values of endpoint.domain that networks have advertised. Releases up to 0.5.0 refuse the key.
+	Domains []string `json:"domains,omitempty"`
 }
 
-// rememberHosts adds the present hosts to the stored ones, and returns all.
-func (s *Server) rememberHosts(ctx context.Context, r *running) (usedHosts, error) {
+func (u usedHosts) count() int { return len(u.Server) + len(u.Networks) + len(u.Domains) }
+
+// readHosts returns the stored hosts.
+func (s *Server) readHosts() (usedHosts, error) {
 	var used usedHosts
 	name := s.path(hostsFile)
 	text, err := textfile.Read(name)
@@ -129,7 +133,21 @@ func (s *Server) rememberHosts(ctx context.Context, r *running) (usedHosts, erro
 			return used, hint.Add(fmt.Errorf("%s: %q is no host name or IP address", name, host), "correct or remove this entry")
 		}
 	}
-	before := len(used.Server) + len(used.Networks)
+	for _, domain := range used.Domains {
+		if err := checkDomain(domain); err != nil {
+			return used, hint.Add(fmt.Errorf("%s: %w", name, err), "correct or remove this entry")
+		}
+	}
+	return used, nil
+}
+
+// rememberHosts adds the present hosts to the stored ones, and returns all.
+func (s *Server) rememberHosts(ctx context.Context, r *running) (usedHosts, error) {
+	used, err := s.readHosts()
+	if err != nil {
+		return used, err
+	}
+	before := used.count()
 	// A container has another name each time, so that of the machine is not kept unless it was chosen.
 	if host := hostOf(r.url); s.Config.PublicURL != "" || !slices.Contains(credentials.LocalHosts(), host) {
 		used.Server = withHost(used.Server, host)
@@ -139,12 +157,21 @@ func (s *Server) rememberHosts(ctx context.Context, r *running) (usedHosts, erro
 		return used, err
 	}
 	for _, n := range networks {
-		used.Networks = withHost(used.Networks, hostOf(n.Status.AppURI))
+		used.Networks = withHost(used.Networks, hostOf(cmp.Or(n.Status.PortURI, n.Status.AppURI)))
+		// Only a domain that clients were told of is kept, and not one that was mistyped and refused.
+		if n.Status.PortURI != "" {
+			_, domain, _ := strings.Cut(hostOf(n.Status.AppURI), ".")
+			used.Domains = withDomain(used.Domains, domain)
+		}
 	}
-	if len(used.Server)+len(used.Networks) == before {
+	// Check before the file changes, or a refused name would also stop the next start.
+	if r.shared, err = s.sharedPort(r.url, used); err != nil {
+		return used, err
+	}
+	if used.count() == before {
 		return used, nil
 	}
-	return used, wholefile.WriteJSON(name, used)
+	return used, wholefile.WriteJSON(s.path(hostsFile), used)
 }
 
 // withHost adds a host to a list, unless the list or each certificate has it already.
@@ -153,6 +180,14 @@ func withHost(hosts []string, host string) []string {
 		return hosts
 	}
 	return append(hosts, host)
+}
+
+// withDomain adds a domain to a list, unless the list has it already.
+func withDomain(domains []string, domain string) []string {
+	if checkDomain(domain) != nil || slices.Contains(domains, domain) {
+		return domains
+	}
+	return append(domains, domain)
 }
 
 func hostOf(address string) string {

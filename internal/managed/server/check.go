@@ -24,6 +24,7 @@ import (
 	"synod/internal/base/textfile"
 	"synod/internal/image/vm"
 	"synod/internal/managed/model"
+	"synod/internal/managed/provision/endpoint"
 	"synod/internal/managed/provision/release"
 	"synod/internal/managed/server/credentials"
 	"synod/internal/net/transport"
@@ -249,6 +250,10 @@ func (s *Server) checkCertificates(context.Context) Finding {
 		pair, err := credentials.LoadKeyPair(c, s.Config.TLS.Key)
 		if err != nil {
 			return failed("correct tls.certificate and tls.key in the configuration", "%v", err)
+		}
+		err = checkCoverage(&endpoint.SharedPort{Domain: s.Config.Endpoint.Domain}, pair.Leaf)
+		if err != nil {
+			return failed(hint.Of(err), "the server's certificate: %v", err)
 		}
 		return certificateLife(pair.Leaf, "the server's certificate", "renew it; the server loads the new file automatically")
 	}

@@ -69,6 +69,8 @@ type Config struct {
 		Host      string `json:"host"`
 		PortsFrom int    `json:"portsFrom"`
 		PortsTo   int    `json:"portsTo"` // the last
+		// Domain makes each network reachable as NAME.DOMAIN, at the port of the server's URL.
+		Domain string `json:"domain"`
 	} `json:"endpoint"`
 	// Operator selects how to sign for the operator member, if its key is not in a file.
 	Operator struct {
@@ -166,6 +168,11 @@ func ReadConfig(name string) (Config, error) {
 func (c *Config) check() error {
 	if u, err := url.Parse(c.PublicURL); c.PublicURL != "" && (err != nil || u.Scheme != "https" || u.Host == "") {
 		return fmt.Errorf("publicUrl is %q: it must begin with https:// and a host", c.PublicURL)
+	}
+	if c.Endpoint.Domain != "" {
+		if err := checkDomain(c.Endpoint.Domain); err != nil {
+			return fmt.Errorf("endpoint.domain: %w", err)
+		}
 	}
 	levels := []string{"", "trace", "debug", "info", "fail", "fatal", "0", "1", "2", "3", "4"} // as --log-level of a node
 	if !slices.Contains(levels, strings.ToLower(c.Nodes.LogLevel)) {

@@ -36,6 +36,7 @@ import (
 	"synod/internal/managed/portal"
 	"synod/internal/managed/provision"
 	"synod/internal/managed/provision/backupjob"
+	"synod/internal/managed/provision/endpoint"
 	"synod/internal/managed/provision/member"
 	"synod/internal/managed/provision/plan"
 	"synod/internal/managed/provision/process"
@@ -81,6 +82,7 @@ type running struct {
 	token     string // "" without a static token
 	url       string
 	used      usedHosts
+	shared    *endpoint.SharedPort // nil if networks have only ports of their own
 	networks  *Networks
 	driver    *process.Driver // nil if another process runs the nodes
 	virtual   bool            // nodes are known to run without confidential hardware
@@ -132,7 +134,9 @@ func (s *Server) Run(ctx context.Context, started func(*armclient.Info) error) (
 	if err := started(info); err != nil {
 		return err
 	}
-	err = s.serve(ctx, r, tls.NewListener(netutil.LimitListener(listener, connectionsMax), config))
+	own := r.shared.Split(ctx, listener) // before the limit, because each network has a limit of its own
+	defer own.Close()
+	err = s.serve(ctx, r, tls.NewListener(netutil.LimitListener(own, connectionsMax), config))
 	if s.Temporary {
 		err = errors.Join(err, s.clear(context.WithoutCancel(ctx), r))
 	}
@@ -162,6 +166,7 @@ func (s *Server) open(ctx context.Context, r *running) (*tls.Config, error) {
 		return nil, err
 	}
 	certs := credentials.ServerTLS{Hosts: s.hosts(r.used), CertFile: s.Config.TLS.Certificate, KeyFile: s.Config.TLS.Key, Now: time.Now, Log: s.log}
+	certs.Check = func(cert *x509.Certificate) error { return checkCoverage(r.shared, cert) }
 	if certs.CertFile == "" {
 		life := credentials.Lifetimes{Authority: seconds(s.Config.Certificates.CASeconds), Server: seconds(s.Config.Certificates.ServerSeconds)}
 		r.authority, err = life.OpenAuthority(s.Data, time.Now)
@@ -265,7 +270,7 @@ func (s *Server) openProvision(ctx context.Context, r *running) (*Networks, erro
 	portsFrom, portsTo := s.Config.ports()
 	options := provision.Options{
 		Store: r.store, Driver: nodes, Operator: operator, Releases: releases, Log: s.log, Sizes: r.history.Sizes,
-		EndpointBind: at.Bind, EndpointHost: at.Host, Hosts: r.used.Networks, PortsFrom: portsFrom, PortsTo: portsTo,
+		EndpointBind: at.Bind, EndpointHost: at.Host, Hosts: r.used.Networks, SharedPort: r.shared, PortsFrom: portsFrom, PortsTo: portsTo,
 		Stores: stores, Scratch: s.path("scratch"), MinimumTCB: s.Config.Nodes.Machine.MinimumTCB,
 		Lifetimes:   plan.Lifetimes{Node: seconds(s.Config.Certificates.NodeSeconds), Service: seconds(s.Config.Certificates.ServiceSeconds)},
 		IdentityURI: func(id model.NetworkID) string { return r.url + "/ledgerIdentity/" + id.Name },
@@ -381,7 +386,7 @@ func (s *Server) serve(ctx context.Context, r *running, listener net.Listener) e
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	web := &http.Server{
-		Handler: allowSlowUploads(r.handler()), ErrorLog: slog.NewLogLogger(s.log.Handler(), slog.LevelDebug),
+		Handler: refuseNetworks(r.shared, allowSlowUploads(r.handler())), ErrorLog: slog.NewLogLogger(s.log.Handler(), slog.LevelDebug),
 		ReadHeaderTimeout: headerTimeout, ReadTimeout: readTimeout, WriteTimeout: writeTimeout, IdleTimeout: idleTimeout, MaxHeaderBytes: headerBytesMax,
 		BaseContext: func(net.Listener) context.Context { return ctx },
 	}

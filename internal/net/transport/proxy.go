@@ -56,7 +56,7 @@ func (d Dialer) ProxyFor(scheme, address string) (*url.URL, error) {
 	target := &url.URL{Scheme: scheme, Host: address}
 	host := strings.ToLower(strings.TrimSuffix(target.Hostname(), "."))
 	ip, _ := netip.ParseAddr(host) // a name is no address of any kind
-	if ip = ip.Unmap(); host == "" || strings.HasSuffix("."+host, ".localhost") || ip.IsLoopback() || ip.IsUnspecified() || ip.IsLinkLocalUnicast() {
+	if ip = ip.Unmap(); host == "" || isLocalhost(host) || ip.IsLoopback() || ip.IsUnspecified() || ip.IsLinkLocalUnicast() {
 		return nil, nil
 	}
 	if d.Proxy == nil {
@@ -72,7 +72,7 @@ func (d Dialer) DialContext(ctx context.Context, network, address string) (net.C
 		return nil, err
 	}
 	if proxy == nil {
-		return (&net.Dialer{Timeout: d.Timeout}).DialContext(ctx, network, address)
+		return (&net.Dialer{Timeout: d.Timeout}).DialContext(ctx, network, withoutSubdomain(address))
 	}
 	conn, err := d.tunnel(ctx, proxy, address)
 	if err != nil {
@@ -81,6 +81,21 @@ func (d Dialer) DialContext(ctx context.Context, network, address string) (net.C
 			"the proxy %s did not connect to %s: %w. Correct HTTPS_PROXY, or add the host to NO_PROXY", proxy.Host, address, err)}
 	}
 	return conn, nil
+}
+
+// isLocalhost reports whether a host is localhost, or a name below it.
+func isLocalhost(host string) bool {
+	return strings.HasSuffix("."+strings.ToLower(strings.TrimSuffix(host, ".")), ".localhost")
+}
+
+// withoutSubdomain turns NAME.localhost:PORT into localhost:PORT. Browsers and curl do so too (RFC 6761 §6.3),
+// but Go would ask the DNS server, which may know no such name, or name another machine.
+func withoutSubdomain(address string) string {
+	host, port, err := net.SplitHostPort(address)
+	if err != nil || !isLocalhost(host) {
+		return address
+	}
+	return net.JoinHostPort("localhost", port)
 }
 
 func (d Dialer) tunnel(ctx context.Context, proxy *url.URL, address string) (net.Conn, error) {

@@ -83,6 +83,9 @@ func (e *serviceEndpoint) Address() string {
 	return hostPort(balancer, portService)
 }
 
+// NamedAddress implements endpoint.Endpoint.
+func (e *serviceEndpoint) NamedAddress() string { return "" }
+
 // Route implements endpoint.Endpoint.
 func (e *serviceEndpoint) Route(addresses ...string) {
 	e.change(func(r *routes) { r.addresses = addresses })

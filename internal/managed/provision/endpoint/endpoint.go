@@ -28,6 +28,9 @@ type Endpoint interface {
 type Router interface {
 	// Address returns the host:port for clients. If it changes, the earlier one also works.
 	Address() string
+	// NamedAddress returns a second address, at a port that several networks share, or "". It may lack the port 443.
+	// Clients can call it once all nodes have its name in their certificates.
+	NamedAddress() string
 	// Route sets the nodes for new connections by their addresses, the preferred one first.
 	Route(addresses ...string)
 	// Leave prepares for the end of a node that is no longer in the routes. A node that drains ends its

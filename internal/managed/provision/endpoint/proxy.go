@@ -50,22 +50,25 @@ type Proxies struct {
 	From, To   int    // range of ports: From ≤ port < To
 	next       atomic.Int64
 
+	// Shared gives each endpoint a name besides its port. It may be nil.
+	Shared *SharedPort
+
 	// Assigned returns the URIs of all networks. A network that is down may not listen, but keeps its
 	// ports. It may be nil.
 	Assigned func(context.Context) ([]string, error)
 }
 
 // Open implements Provider.
-func (p *Proxies) Open(ctx context.Context, _, before string, lost func()) (Endpoint, error) {
-	return p.open(ctx, before, false, lost)
+func (p *Proxies) Open(ctx context.Context, network, before string, lost func()) (Endpoint, error) {
+	return p.open(ctx, network, before, false, lost)
 }
 
 // OpenReaders implements Provider.
-func (p *Proxies) OpenReaders(ctx context.Context, _, before string, lost func()) (Router, error) {
-	return p.open(ctx, before, true, lost)
+func (p *Proxies) OpenReaders(ctx context.Context, network, before string, lost func()) (Router, error) {
+	return p.open(ctx, readersPrefix+network, before, true, lost)
 }
 
-func (p *Proxies) open(ctx context.Context, before string, spreads bool, lost func()) (Endpoint, error) {
+func (p *Proxies) open(ctx context.Context, name, before string, spreads bool, lost func()) (Endpoint, error) {
 	host, port, err := net.SplitHostPort(before)
 	if err != nil {
 		host = p.Host
@@ -86,6 +89,10 @@ func (p *Proxies) open(ctx context.Context, before string, spreads bool, lost fu
 		return nil, fmt.Errorf("network address in use by another process: %s: %w", before, err)
 	}
 	e.spreads.Store(spreads)
+	if p.Shared != nil {
+		e.named = p.Shared.address(name)
+		e.unshare = p.Shared.add(name, e.shared)
+	}
 	return e, nil
 }
 
@@ -97,13 +104,16 @@ type routes struct{ addresses []string }
 type proxy struct {
 	listener net.Listener
 	address  string // host:port for clients; only the goroutine of Routing uses it
+	named    string // see Router.NamedAddress
+	shared   *queue // the connections from a SharedPort
+	unshare  func() // frees the name at the SharedPort; nil if there is none
 	routes   atomic.Pointer[routes]
 	lost     func() // called when the first node of the routes refuses a connection
 	conns    atomic.Int64
 	spreads  atomic.Bool // each connection begins with the next node of the routes
 	turn     atomic.Uint32
 	cancel   context.CancelFunc
-	done     chan struct{}
+	serving  sync.WaitGroup
 
 	mu   sync.Mutex
 	open map[*connection]struct{} // guarded by mu
@@ -121,15 +131,20 @@ func openProxy(ctx context.Context, bind, host string, lost func()) (*proxy, err
 		return nil, errors.Join(err, l.Close())
 	}
 	ctx, cancel := context.WithCancel(ctx)
-	e := &proxy{listener: l, address: net.JoinHostPort(host, port), lost: lost, cancel: cancel, done: make(chan struct{}), open: map[*connection]struct{}{}}
+	e := &proxy{listener: l, address: net.JoinHostPort(host, port), lost: lost, cancel: cancel, shared: newQueue(), open: map[*connection]struct{}{}}
 	e.routes.Store(&routes{})
-	// Goroutine: accepts connections until Close, or until the context ends.
-	go e.serve(ctx)
+	for _, from := range []net.Listener{l, e.shared} {
+		// Goroutine: accepts connections until Close, which waits, or until the context ends.
+		e.serving.Go(func() { e.serve(ctx, from) })
+	}
 	return e, nil
 }
 
 // Address implements Endpoint.
 func (e *proxy) Address() string { return e.address }
+
+// NamedAddress implements Endpoint.
+func (e *proxy) NamedAddress() string { return e.named }
 
 // moveTo changes the host in the address.
 func (e *proxy) moveTo(host string) {
@@ -139,8 +154,11 @@ func (e *proxy) moveTo(host string) {
 
 // Close implements Endpoint. It returns when all connections have ended.
 func (e *proxy) Close() {
+	if e.unshare != nil {
+		e.unshare()
+	}
 	e.cancel()
-	<-e.done
+	e.serving.Wait()
 }
 
 // Route implements Endpoint. The first node that accepts a connection gets it.
@@ -151,22 +169,16 @@ func (e *proxy) Route(addresses ...string) {
 }
 
 // serve accepts connections. It waits for their goroutines before it returns.
-func (e *proxy) serve(ctx context.Context) {
-	defer close(e.done)
+func (e *proxy) serve(ctx context.Context, l net.Listener) {
 	var open sync.WaitGroup
 	defer open.Wait()
-	stop := context.AfterFunc(ctx, func() { _ = e.listener.Close() })
+	stop := context.AfterFunc(ctx, func() { _ = l.Close() })
 	defer stop()
+	defer l.Close() // the port must be free when Close returns
 	for {
-		conn, err := e.listener.Accept()
-		if ctx.Err() != nil {
+		conn, err := acceptNext(ctx, l)
+		if err != nil {
 			return
-		}
-		if err != nil { // for example, no file descriptor is free
-			if ctxtime.Sleep(ctx, routePoll) != nil {
-				return
-			}
-			continue
 		}
 		for e.isFull() && ctx.Err() == nil {
 			_ = ctxtime.Sleep(ctx, routePoll)
@@ -215,6 +227,10 @@ func (p *connection) justResponded(now time.Time) bool {
 // forward connects a client to a node, and copies data until both directions have ended.
 func (e *proxy) forward(ctx context.Context, from net.Conn) {
 	defer from.Close()
+	var hello []byte
+	if shared, ok := from.(*replayed); ok { // half-closing and settled need the socket itself
+		from, hello = shared.Conn, shared.first
+	}
 	to, address, err := e.dial(ctx)
 	if err != nil {
 		return
@@ -231,6 +247,9 @@ func (e *proxy) forward(ctx context.Context, from net.Conn) {
 		delete(e.open, p)
 		e.mu.Unlock()
 	}()
+	if _, err := to.Write(hello); err != nil {
+		return
+	}
 	var both sync.WaitGroup
 	// Goroutine: copies the other direction until the connection ends. forward waits.
 	both.Go(func() { p.copyHalf(to, from, -1) })

@@ -1,6 +1,7 @@
 package endpoint
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"strings"
@@ -50,7 +51,8 @@ func (r *Routing) Update(ctx context.Context, o *plan.Observed) {
 	}
 	r.route(o)
 	follow(r.voters, o)
-	r.Network.Status.AppURI = "https://" + r.voters.Address() // it may have got a load balancer
+	status := &r.Network.Status
+	advertise(r.voters, o.ServesHost(), &status.AppURI, &status.PortURI) // it may have got a load balancer or a name
 	if r.serving != o.Service.Certificate && o.Service.Primary != "" && r.voters.Serves(ctx, o.Service.Certificate, o.Now) {
 		r.serving = o.Service.Certificate
 	}
@@ -59,14 +61,26 @@ func (r *Routing) Update(ctx context.Context, o *plan.Observed) {
 	o.EndpointServes = r.serving == o.Service.Certificate
 }
 
-// follow gives a proxy the server's host once the nodes have certificates for it, and reports whether they have.
-func follow(router Router, o *plan.Observed) bool {
+// follow gives a proxy the server's host once the nodes have certificates for it.
+func follow(router Router, o *plan.Observed) {
 	e, ok := router.(*proxy)
-	if !ok || !o.ServesHost() {
-		return false
+	if ok && o.ServesHost() {
+		e.moveTo(o.Host.Name)
 	}
-	e.moveTo(o.Host.Name)
-	return true
+}
+
+// advertise sets the address for clients. That is the router's name if the nodes' certificates have it, and
+// portURI then keeps the address with the router's own port.
+func advertise(router Router, certified bool, uri, portURI *string) {
+	own, named := "https://"+router.Address(), router.NamedAddress()
+	switch {
+	case named != "" && certified:
+		*uri, *portURI = "https://"+named, own
+	case named != "" && *portURI != "": // the name stays while nodes are down, and an earlier one while they are replaced
+		*portURI = own
+	default:
+		*uri, *portURI = own, ""
+	}
 }
 
 // Open opens the network's endpoint at its earlier address, or at a new one if it had none.
@@ -76,17 +90,19 @@ func (r *Routing) Open(ctx context.Context, o *plan.Observed) error {
 		return nil
 	}
 	status := &r.Network.Status
-	e, err := r.Provider.Open(r.Lifetime, r.Name, trimScheme(status.AppURI), r.Lost)
+	e, err := r.Provider.Open(r.Lifetime, r.Name, trimScheme(cmp.Or(status.PortURI, status.AppURI)), r.Lost)
 	if err != nil {
 		if status.MadeAt.IsZero() {
-			status.AppURI = "" // clients do not know the address yet, so the next attempt may use another
+			status.AppURI, status.PortURI = "", "" // clients do not know the address yet, so the next attempt may use another
 		}
 		r.openError = err.Error()
 		return err
 	}
 	r.voters, r.openError = e, ""
 	// Store the address now: from here on, clients may use it.
-	status.AppURI = "https://" + e.Address()
+	// The nodes of a new network have started with its name, even if they have not shown their certificates yet.
+	isNew := status.AppURI == "" && len(o.WithoutHost()) == 0
+	advertise(e, isNew, &status.AppURI, &status.PortURI)
 	r.route(o)
 	return r.StoreStatus(ctx)
 }
@@ -126,19 +142,19 @@ func (r *Routing) updateReaders(ctx context.Context, o *plan.Observed) {
 	stays := func(n plan.NodeView) bool {
 		return n.Reader && (n.Status == tables.NodeTrusted || n.Status == tables.NodeRetired && n.Alive)
 	}
+	status := &r.Network.Status
 	if r.Network.Desired.Readers == 0 && !slices.ContainsFunc(o.Nodes, stays) {
 		r.closeReaders()
-		r.Network.Status.ReadersURI = ""
+		status.ReadersURI, status.ReadersPortURI = "", ""
 	}
-	if r.Network.Status.ReadersURI != "" {
+	if status.ReadersURI != "" {
 		_ = r.OpenReaders(ctx) // a later step retries and reports the error
 	}
 	if o.ReadersOpen = r.readers != nil; !o.ReadersOpen {
 		return
 	}
-	if follow(r.readers, o) {
-		r.Network.Status.ReadersURI = "https://" + r.readers.Address()
-	}
+	follow(r.readers, o)
+	advertise(r.readers, o.ServesHost(), &status.ReadersURI, &status.ReadersPortURI)
 	r.readers.Route(o.ReaderAddresses()...)
 	for _, n := range o.Nodes {
 		if n.Reader && n.Missed >= missedMax {
@@ -152,11 +168,13 @@ func (r *Routing) OpenReaders(ctx context.Context) error {
 	if r.readers != nil {
 		return nil
 	}
-	e, err := r.Provider.OpenReaders(r.Lifetime, r.Name, trimScheme(r.Network.Status.ReadersURI), r.Lost)
+	status := &r.Network.Status
+	e, err := r.Provider.OpenReaders(r.Lifetime, r.Name, trimScheme(cmp.Or(status.ReadersPortURI, status.ReadersURI)), r.Lost)
 	if err != nil {
 		return err
 	}
-	r.readers, r.Network.Status.ReadersURI = e, "https://"+e.Address()
+	r.readers = e
+	advertise(e, false, &status.ReadersURI, &status.ReadersPortURI) // the next Update sees the certificates
 	return r.StoreStatus(ctx)
 }
 

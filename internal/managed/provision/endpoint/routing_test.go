@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"synod/internal/lab/testkit/ports"
 	"synod/internal/managed/model"
 	"synod/internal/managed/provision/driver"
 	"synod/internal/managed/provision/plan"
@@ -15,6 +16,7 @@ import (
 type movedEndpoint struct{ Endpoint }
 
 func (movedEndpoint) Address() string                                { return "203.0.113.1:443" }
+func (movedEndpoint) NamedAddress() string                           { return "" }
 func (movedEndpoint) Route(...string)                                {}
 func (movedEndpoint) Serves(context.Context, string, time.Time) bool { return true }
 
@@ -43,6 +45,38 @@ func TestReadersEndpointOutlastsItsLastReader(t *testing.T) {
 		r.updateReaders(t.Context(), &o)
 		if open := r.readers != nil; open != runs {
 			t.Errorf("the retired read replica runs: %t; the endpoint is open: got %t, want %t", runs, open, runs)
+		}
+	}
+}
+
+func TestNameIsAdvertisedOnceNodesHaveIt(t *testing.T) {
+	t.Parallel()
+	own := "https://" + ports.Address(t)
+	network := &model.Network{Status: model.Status{AppURI: own}}
+	// Each step is a start of the server.
+	for _, step := range []struct {
+		domain, certified, want, wantPort string
+	}{
+		{"a.example", "", own, ""},
+		{"a.example", "a.example", "https://bank.a.example:8400", own},
+		{"b.example", "a.example", "https://bank.a.example:8400", own},
+		{"b.example", "b.example", "https://bank.b.example:8400", own},
+		{"", "b.example", own, ""},
+	} {
+		shared := &SharedPort{Domain: step.domain, Port: "8400"}
+		o := provisiontest.Scene("0 Pvt")
+		o.Host = plan.Host{Name: "127.0.0.1", Chosen: shared.Hosts("bank")}
+		o.Nodes[0].Address = ""
+		o.Nodes[0].Hosts = append(hostsBelow(step.certified, "bank"), "127.0.0.1")
+		o.Service.Certificate = ""
+		r := &Routing{
+			Provider: &Proxies{Bind: "127.0.0.1", Shared: shared}, Name: "bank", Lifetime: t.Context(), Lost: func() {},
+			Network: network, StoreStatus: func(context.Context) error { return nil },
+		}
+		r.Update(t.Context(), &o)
+		r.Close()
+		if got := network.Status; !o.EndpointOpen || got.AppURI != step.want || got.PortURI != step.wantPort {
+			t.Errorf("%+v: got %q and %q; open: %t %s", step, got.AppURI, got.PortURI, o.EndpointOpen, o.EndpointError)
 		}
 	}
 }

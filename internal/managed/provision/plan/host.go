@@ -12,7 +12,8 @@ import (
 // Host has the hosts by which clients call a network. A node's names are fixed when it
 // starts, so a network follows a change by replacing its nodes. It keeps its address until then.
 type Host struct {
-	// Name is the host in the addresses that the server gives to networks, or "". Chosen are those of a driver.Naming.
+	// Name is the host in the addresses that the server gives to networks, or "". Chosen are those of this
+	// network alone: its names in the server's domain, or those of a driver.Naming.
 	Name   string
 	Chosen []string
 	// Failure says why the last replacement has failed, or is "". Pausing: that was a short time ago.
@@ -26,7 +27,7 @@ func (h Host) all() []string {
 	if h.Name == "" {
 		return h.Chosen
 	}
-	return []string{h.Name}
+	return slices.Concat([]string{h.Name}, h.Chosen)
 }
 
 // lacksHost reports whether the certificate of a node that may get clients is known to lack a host.
@@ -104,8 +105,11 @@ func hostConditions(old []model.Condition, o Observed) (found, rest []model.Cond
 		return nil, slices.DeleteFunc(slices.Clone(old), func(c model.Condition) bool { return c.Type == model.ConditionAddressOutdated })
 	}
 	hosts, undo := o.Host.Name, "start the server with its earlier address"
-	if hosts == "" {
+	switch {
+	case hosts == "":
 		hosts, undo = strings.Join(o.Host.Chosen, ", "), "undo the change of spec.service"
+	case len(o.Host.Chosen) > 0:
+		hosts = o.Host.Chosen[0]
 	}
 	c := model.Condition{Type: model.ConditionAddressOutdated, Status: "True", Reason: model.ReasonMoving}
 	c.Message = fmt.Sprintf("the network moves to %s: the server replaces its nodes one by one (%d left)", hosts, left)

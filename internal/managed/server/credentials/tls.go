@@ -240,11 +240,13 @@ type ServerTLS struct {
 	// CertFile and KeyFile replace the certificate of Authority, if they are set. They are reloaded
 	// when they change.
 	CertFile, KeyFile string
+	// Check may refuse the certificate in CertFile. After a reload, the earlier one then stays. It may be nil.
+	Check func(*x509.Certificate) error
 	// ClientCA has the CA certificates of clients, PEM. Without it, the server requests no client
 	// certificates.
 	ClientCA []byte
 	Now      func() time.Time
-	// Log is told if a certificate of Authority cannot be stored. It may be nil.
+	// Log is told if a certificate of Authority cannot be stored, or Check refuses a reloaded one. It may be nil.
 	Log *slog.Logger
 }
 
@@ -320,7 +322,18 @@ func (c *servedCertificate) get(*tls.ClientHelloInfo) (*tls.Certificate, error) 
 		}
 		return nil, fmt.Errorf("server certificate: %w", err)
 	}
-	c.current, c.stamp = &loaded, stamp
+	if c.from.Check != nil {
+		err = c.from.Check(loaded.Leaf)
+	}
+	c.stamp = stamp
+	switch {
+	case err == nil:
+		c.current = &loaded
+	case c.current == nil:
+		return nil, fmt.Errorf("server certificate %s: %w", c.from.CertFile, err)
+	case c.from.Log != nil:
+		c.from.Log.Error("refused the new server certificate; the earlier one stays", "file", c.from.CertFile, "err", err.Error())
+	}
 	return c.current, nil
 }
 

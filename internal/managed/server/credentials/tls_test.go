@@ -5,6 +5,7 @@ import (
 	"crypto/rand"
 	"crypto/x509"
 	"encoding/pem"
+	"errors"
 	"os"
 	"path/filepath"
 	"testing"
@@ -40,7 +41,13 @@ func TestAGivenCertificateIsReloaded(t *testing.T) {
 		return made.Certificate[0]
 	}
 	first := write("one")
-	config, err := ServerTLS{CertFile: certFile, KeyFile: keyFile, Now: c.now}.Config()
+	files := ServerTLS{CertFile: certFile, KeyFile: keyFile, Now: c.now, Check: func(cert *x509.Certificate) error {
+		if cert.DNSNames[0] == "refused" {
+			return errors.New("refused")
+		}
+		return nil
+	}}
+	config, err := files.Config()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -58,6 +65,14 @@ func TestAGivenCertificateIsReloaded(t *testing.T) {
 	c.move(2 * reloadInterval)
 	if !bytes.Equal(shown(), second) {
 		t.Error("not read again")
+	}
+	write("refused")
+	c.move(2 * reloadInterval)
+	if !bytes.Equal(shown(), second) {
+		t.Error("a refused certificate is served")
+	}
+	if _, err := files.Config(); err == nil {
+		t.Error("a server starts with a refused certificate")
 	}
 	if err := os.WriteFile(certFile, []byte("half"), 0o600); err != nil {
 		t.Fatal(err)
