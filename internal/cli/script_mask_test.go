@@ -16,6 +16,7 @@ var masks = []struct {
 	{regexp.MustCompile(`\b\d{4}-\d\d-\d\d([T ]\d\d:\d\d(:\d\d(\.\d+)?)?(Z| UTC|[+-]\d\d:\d\d)?)?`), "<time>"},
 	{regexp.MustCompile(`\b[0-9a-f]{4,}…[0-9a-f]{4,}\b|\b[0-9a-f]{7,}\b`), "<hex>"},
 	{regexp.MustCompile(`\b[0-9a-f]{4}([ -][0-9a-f]{4}){3,}\b`), "<code>"},
+	{regexp.MustCompile(`(?m)^(check code|service) +[a-z ]+\n +[a-z ]+\nin digits`), "$1  <words>\nin digits"},
 	{regexp.MustCompile(`\b[0-9A-F]{2}(:[0-9A-F]{2}){3,}\b`), "<id>"},
 	{regexp.MustCompile(`\b\d+\.\d+\.\d+\.\d+:\d+\b`), "<address>"},
 	{regexp.MustCompile(`\bv?\d+\.\d+\.\d+\b`), "<version>"},

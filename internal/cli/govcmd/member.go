@@ -77,7 +77,7 @@ threshold to a majority of the members with a share. It never lowers it.`,
 			if err != nil {
 				return client.Action{}, "", err
 			}
-			c.PrintErr(replacement.CheckCodes(body))
+			c.PrintErr(replacement.CheckCodes(body, env.CheckCode))
 			return action, "member " + string(id) + " added", nil
 		},
 	})

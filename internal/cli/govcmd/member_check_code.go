@@ -13,7 +13,10 @@ func newMemberCheckCode(env *command.Env) *cobra.Command {
 		Short: "Print the code by which voters recognise your new keys",
 		Long: `Signs a test message with the key, and prints its member ID and its check code.
 The code covers the certificate and the encryption key. Read it to the members
-who vote on adding you, or on replacing your key. It needs no service.`,
+who vote on adding you, or on replacing your key. It needs no service.
+
+On a terminal, the code is twelve words. Its digits stand below them, for a
+member who sees no words. A pipe gets only the digits, and -o json has both.`,
 		Example: "  synod member check-code --as carol2",
 		Args:    command.Args(cobra.NoArgs),
 	}
@@ -34,7 +37,9 @@ who vote on adding you, or on replacing your key. It needs no service.`,
 		if *noShare {
 			keys = replacement.Keys{Certificate: keys.Certificate}
 		}
-		return p.Brief().Line(map[string]any{"memberId": keys.ID(), "checkCode": keys.CheckCode()}, "new key     %s\ncheck code  %s", string(keys.ID()), keys.CheckCode())
+		code := keys.CheckCode()
+		return p.Brief().Line(map[string]any{"memberId": keys.ID(), "checkCode": code, "checkWords": command.CheckWords(code)},
+			"new key     %s\ncheck code  %s", string(keys.ID()), env.CheckCode(code))
 	}
 	return c
 }

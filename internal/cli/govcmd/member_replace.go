@@ -172,8 +172,8 @@ func (r *memberReplace) preview(ctx context.Context, cl *client.Client, service 
 		return err
 	}
 	fmt.Fprintln(r.env.Stderr, state.Title(body))
-	propose.ShowCheckCodes(ctx, r.env.Stderr, cl.Governance, body)
-	propose.ShowServiceCode(r.env.Stderr, cl, body)
+	propose.ShowCheckCodes(ctx, r.env, r.env.Stderr, cl.Governance, body)
+	propose.ShowServiceCode(r.env, cl, body)
 	if !service.Enforced {
 		command.Warn(r.env, withoutReplaces)
 	}

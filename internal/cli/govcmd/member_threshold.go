@@ -73,7 +73,7 @@ func (f *thresholdFlag) plan(ctx context.Context, c *cobra.Command, cl *client.C
 	if err != nil {
 		return nil, err
 	}
-	propose.ShowServiceCode(f.env.Stderr, cl, body)
+	propose.ShowServiceCode(f.env, cl, body)
 	// A removal lowers the threshold only on request, because fewer members can then open the data.
 	auto := f.text == "auto" || (f.text == "" && !f.isOldScript() && action.Name == "set_member")
 	state, err := margins.Read(ctx, cl.Governance)

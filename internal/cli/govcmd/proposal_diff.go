@@ -76,7 +76,7 @@ The result is only valid for the current state of the tables.`,
 		}
 		fmt.Fprintln(p.Out, state.Title(body))
 		if r := state.Replacement(body); r != nil {
-			fmt.Fprint(p.Out, r.Comparison())
+			fmt.Fprint(p.Out, r.Comparison(env.CheckCode))
 		}
 		_, err = io.WriteString(p.Out, previewText(preview, *modules, appdiff.Unverified)+migration.Text())
 		return err

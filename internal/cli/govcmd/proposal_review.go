@@ -145,7 +145,7 @@ func (r *review) print(ctx context.Context, w io.Writer, full bool) error {
 	if r.State == client.ProposalOpen {
 		r.printUpgrade(w)
 		propose.ShowMargins(ctx, w, r.read, r.body)
-		propose.ShowCheckCodes(ctx, w, r.read, r.body)
+		propose.ShowCheckCodes(ctx, r.env, w, r.read, r.body)
 	}
 	for _, warning := range r.Warnings {
 		printField(w, "warning", warning)

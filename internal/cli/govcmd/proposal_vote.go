@@ -137,8 +137,8 @@ func confirmVote(ctx context.Context, env *command.Env, cmd *cobra.Command, cl *
 	side := map[string]string{client.BallotFor: "for", client.BallotAgainst: "against"}[ballot]
 	// A long difference may have scrolled the title, the statements, the check code, the warning and the votes out of sight.
 	cmd.PrintErr("\n", notecmd.SourceLines(r.Notes, r.body), r.Elsewhere.Lines())
-	propose.ShowCheckCodes(ctx, env.Stderr, r.read, r.body)
-	propose.ShowServiceCode(env.Stderr, cl, r.body)
+	propose.ShowCheckCodes(ctx, env, env.Stderr, r.read, r.body)
+	propose.ShowServiceCode(env, cl, r.body)
 	printField(env.Stderr, "warning", r.historyWarning)
 	cmd.PrintErrf("votes %s\nA vote is final: it cannot be changed or taken back.\n", r.Tally)
 	return command.Confirm(env, cmd, fmt.Sprintf("Vote %s %q as %s?", cmp.Or(side, "with your ballot on"), r.Title, strings.Join(voters, ", ")))

@@ -74,8 +74,9 @@ or your flags name. That needs no managed service.`,
 			share = "without"
 		}
 		address := n.signInAddress(made.Code)
-		err = p.Brief().Line(map[string]any{"memberId": keys.ID(), "checkCode": keys.CheckCode(), "recovery": made.Recovery, "url": address},
-			"accepted as %.100q, %s a recovery share\nnew key     %s\ncheck code  %s\nportal      %s", made.Name, share, string(keys.ID()), keys.CheckCode(), address)
+		code := keys.CheckCode()
+		err = p.Brief().Line(map[string]any{"memberId": keys.ID(), "checkCode": code, "checkWords": command.CheckWords(code), "recovery": made.Recovery, "url": address},
+			"accepted as %.100q, %s a recovery share\nnew key     %s\ncheck code  %s\nportal      %s", made.Name, share, string(keys.ID()), env.CheckCode(code), address)
 		fmt.Fprintf(env.Stderr, "next: read the check code to the person who invited you. After the members' vote, finish joining without the link: synod network join --as %s\n", hint.Quote(*as))
 		return err
 	}

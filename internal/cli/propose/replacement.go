@@ -11,15 +11,16 @@ import (
 
 	"synod/client"
 	"synod/internal/base/printable"
+	"synod/internal/cli/command"
 	"synod/internal/consortium/tally"
 	"synod/internal/govwire"
 	"synod/internal/member/replacement"
 )
 
 // ShowCheckCodes prints what voters compare before they add a member or replace its key. For other proposals it prints nothing.
-func ShowCheckCodes(ctx context.Context, w io.Writer, read tally.Reader, body []byte) {
+func ShowCheckCodes(ctx context.Context, env *command.Env, w io.Writer, read tally.Reader, body []byte) {
 	if replacement.Claimed(body) == nil {
-		_, _ = io.WriteString(w, replacement.CheckCodes(body))
+		_, _ = io.WriteString(w, replacement.CheckCodes(body, env.CheckCode))
 		return
 	}
 	service, err := replacement.Read(ctx, read)
@@ -30,7 +31,7 @@ func ShowCheckCodes(ctx context.Context, w io.Writer, read tally.Reader, body []
 	case r == nil:
 		_, _ = fmt.Fprintln(w, "warning: this is no plain replacement of a present member's keys: compare its name, data, keys and recovery role with synod member show")
 	default:
-		_, _ = io.WriteString(w, r.Comparison())
+		_, _ = io.WriteString(w, r.Comparison(env.CheckCode))
 		warnOfUser(ctx, w, read, r)
 	}
 }
@@ -46,12 +47,13 @@ func warnOfUser(ctx context.Context, w io.Writer, read tally.Reader, r *replacem
 
 // ShowServiceCode prints the start of the trusted service's fingerprint, if a proposal sets a member. The portal shows it to
 // that member below the check code, so that the same call shows whether both have the same service.
-func ShowServiceCode(w io.Writer, cl *client.Client, body []byte) {
+func ShowServiceCode(env *command.Env, cl *client.Client, body []byte) {
 	const digits, groupSize = 24, 4 // as in portal/src/trust/check_code.tsx
 	key, err := client.ServiceIDOf(cl.ServiceCertificate())
-	if err != nil || replacement.CheckCodes(body) == "" {
+	if err != nil || replacement.CheckCodes(body, env.CheckCode) == "" {
 		return
 	}
 	groups := slices.Collect(slices.Chunk([]byte(key[:digits]), groupSize))
-	_, _ = fmt.Fprintf(w, "service     %s, the second line of a check code in the portal\n", bytes.Join(groups, []byte(" ")))
+	code := string(bytes.Join(groups, []byte(" ")))
+	fmt.Fprintf(env.Stderr, "service     %s, the second line of a check code in the portal\n", env.CheckCode(code))
 }

@@ -8,7 +8,8 @@ import (
 )
 
 // CheckCodes returns the lines that a voter reads for each set_member of a proposal, or "" if it has none.
-func CheckCodes(body []byte) string {
+// show turns the digits of a code into the form that the voter reads.
+func CheckCodes(body []byte, show func(digits string) string) string {
 	actions, _ := tables.ProposedActions(body) // an unreadable proposal has none
 	var out strings.Builder
 	for _, action := range actions {
@@ -23,7 +24,7 @@ func CheckCodes(body []byte) string {
 			out.WriteString("check code  none: the keys are damaged or have other text beside them\n")
 			continue
 		}
-		fmt.Fprintf(&out, "check code  %s, of member %.12s", keys.CheckCode(), string(keys.ID()))
+		fmt.Fprintf(&out, "check code  %s, of member %.12s", show(keys.CheckCode()), string(keys.ID()))
 		if key == "" {
 			out.WriteString(" without an encryption key (synod member check-code --no-share)")
 		}

@@ -139,9 +139,9 @@ func (r *Replacement) keeps(old client.MemberInfo) bool {
 // Who returns the member's name, or else its old ID.
 func (r *Replacement) Who() string { return cmp.Or(r.Name, string(r.Old)) }
 
-// Comparison returns the lines that a voter reads.
-func (r *Replacement) Comparison() string {
+// Comparison returns the lines that a voter reads. show is as for CheckCodes.
+func (r *Replacement) Comparison(show func(digits string) string) string {
 	return fmt.Sprintf("old key     %.12s\nnew key     %.12s\ncheck code  %s\n"+
 		"Before you vote, compare the check code with the member over another channel, such as the phone. It covers both new keys.\n",
-		printable.OneLine(string(r.Old)), string(r.New.ID()), r.New.CheckCode())
+		printable.OneLine(string(r.Old)), string(r.New.ID()), show(r.New.CheckCode()))
 }

@@ -32,6 +32,9 @@ type material struct {
 	dir           string
 }
 
+// wordList is the list of words for check codes. The repository has a copy of it, so no lock file names it.
+var wordList = material{purl: "pkg:pypi/mnemonic@0.21", name: "mnemonic", version: "0.21", dir: "internal/member/checkwords"}
+
 // bundle is a set of npm packages that becomes part of a Go package.
 type bundle struct{ dir, goPackage string }
 
@@ -120,6 +123,9 @@ func readMaterials(ctx context.Context, s stage.Stage, file string) ([]material,
 			}
 			all = append(all, shipped...)
 		}
+	}
+	if slices.Contains(strings.Fields(packages), "synod/"+wordList.dir) {
+		all = append(all, wordList)
 	}
 	for i := range all {
 		if all[i].license == "" {
