@@ -44,7 +44,7 @@ function stamp() {
   const ours = '{{if and .Module .Module.Main}}{{range .GoFiles}}{{$.Dir}}/{{.}}{{println}}{{end}}{{range .EmbedFiles}}{{$.Dir}}/{{.}}{{println}}{{end}}{{end}}'
   const listed = execFileSync('go', ['list', '-buildvcs=false', '-deps', '-f', ours, verifierPackage], { cwd: root, env: wasmEnv })
   const goFiles = listed.toString().split('\n').filter(Boolean)
-  const all = [...sources(), ...files(join(root, 'clients/typescript/src')), join(root, 'clients/typescript/package-lock.json'), ...pictures(), join(root, 'docs/reference/management-api.json'), join(root, 'internal/member/propdiff/titles.json'), join(root, 'internal/base/reboot/choices.json'), join(root, 'internal/consortium/tally/endings.json'), ...goFiles]
+  const all = [...sources(), ...files(join(root, 'clients/typescript/src')), join(root, 'clients/typescript/package-lock.json'), ...pictures(), join(root, 'docs/reference/management-api.json'), join(root, 'internal/member/propdiff/titles.json'), join(root, 'internal/base/reboot/choices.json'), join(root, 'internal/member/checkwords/english.txt'), join(root, 'internal/consortium/tally/endings.json'), ...goFiles]
   for (const f of all.sort()) h.update(relative(root, f)).update(readFileSync(f))
   return h.digest('hex')
 }

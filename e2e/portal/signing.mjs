@@ -308,7 +308,7 @@ async function invitation() {
   await guest.goto(`${base}/invite${new URL(link).hash}`)
   await button('Import the key file', guest).click()
   await importKey(guest, 'guest')
-  await guest.locator('.check-code').waitFor()
+  await guest.locator('.codes').waitFor()
   for (const change of [{ certificate: file('other_cert.pem'), memberId: 'ab'.repeat(32) }, { recovery: true }])
     assert.notEqual(...(await invited(guest, change)), `the check codes hide a change of ${Object.keys(change)}`)
   // The server added a share. Whatever the guest reads out, alice has to want it.
@@ -318,7 +318,7 @@ async function invitation() {
   await dialog.getByLabel('The check code is the same, and I want Contoso to hold no recovery share').check()
   await dialog.getByText('Recovery share', { exact: true }).waitFor()
   const { key } = await pinOf(page)
-  for (const on of [guest, dialog]) assert.equal((await on.locator('.service-code').innerText()).replaceAll(' ', ''), key.slice(0, 24))
+  for (const on of [guest, dialog]) assert.equal((await on.locator('.service-code').textContent()).replaceAll(' ', ''), key.slice(0, 24))
   assert.doesNotMatch(await dialog.innerText(), /[0-9a-f]{32}|Digest|Elsewhere/, 'the details are folded')
   await check(alice, 'new member')
   const [reply] = await Promise.all([page.waitForResponse(/proposals:create/), button('Propose only', dialog).click()])

@@ -4,7 +4,7 @@ import { renderToStaticMarkup } from 'react-dom/server'
 import { expect, test, vi } from 'vitest'
 import type { Pin } from '../crypto/db'
 import { acknowledge } from '../signing/activate'
-import { CodeToRead, serviceCode } from './check_code'
+import { CheckCode, CodeToRead, serviceCode } from './check_code'
 
 const state = vi.hoisted(() => ({ pin: {} as Pin, press: undefined as (() => void) | undefined }))
 vi.mock('../crypto/db', () => ({
@@ -22,6 +22,18 @@ vi.mock('../ui/ui', () => ({ Button: (p: { onPress: () => void }) => void (state
 
 test('the second line has 96 bits of the fingerprint', () => {
   expect(serviceCode('0123456789abcdef'.repeat(4))).toBe('0123 4567 89ab cdef 0123 4567')
+})
+
+test('words are shown, digits are folded, and neither is translated', () => {
+  const code = createElement(CheckCode, { keys: '274e 9e71', service: '0123456789abcdef'.repeat(4) })
+  const [shown, folded] = renderToStaticMarkup(code).split('<details>')
+  const untranslated = [...shown!.matchAll(/translate="no"[^>]*>(.*?)<\/p>/g)]
+  expect(untranslated.map(([, words]) => words!.replace(/<.*?>/g, '').trim())).toEqual([
+    'chef insane organ',
+    'abuse boss fly battle rubber wasp afraid hamster grow',
+  ])
+  expect(shown).not.toContain('274e')
+  expect(folded).toMatch(/translate="no".*>274e 9e71<.*>0123 4567 89ab cdef 0123 4567</)
 })
 
 test('a service that admits a key is not compared for that', async () => {

@@ -1,18 +1,38 @@
-// The check code that two people compare. Its first line covers a member's keys, as on the command line. Its second
+// The check code that two people compare. Its first part covers a member's keys, as on the command line. Its second
 // is the start of the service's fingerprint, so that the same call shows whether both have the same service.
+// People read words. The digits are for a call with somebody who has release 0.5.0, which shows no words.
 import * as db from '../crypto/db'
 import { useDerived } from '../ui/derived'
 import { Button } from '../ui/ui'
+import { wordsOf } from './check_words'
 
 const SERVICE_DIGITS = 24 // a false service would need a second preimage of 96 bits
 
 export const serviceCode = (fingerprint: string) => fingerprint.slice(0, SERVICE_DIGITS).replace(/(....)(?!$)/g, '$1 ')
 
-const CheckCode = ({ keys, service }: { keys: string; service: string }) => (
-  <span className="codes">
-    <span className="check-code">{keys}</span>
-    {service && <span className="service-code">{serviceCode(service)}</span>}
-  </span>
+const Words = ({ label, digits }: { label: string; digits: string }) => (
+  <div>
+    <p className="small">{label}</p>
+    <p className="check-words" translate="no" lang="en">
+      {wordsOf(digits).map((word, i) => (
+        <span key={i}>{`${word} `}</span>
+      ))}
+    </p>
+  </div>
+)
+
+export const CheckCode = ({ keys, service }: { keys: string; service?: string }) => (
+  <div className="codes">
+    <Words label="Keys" digits={keys} />
+    {service && <Words label="Service" digits={serviceCode(service)} />}
+    <details>
+      <summary>In digits, if the other person sees no words</summary>
+      <div translate="no">
+        <p className="check-code">{keys}</p>
+        {service && <p className="service-code">{serviceCode(service)}</p>}
+      </div>
+    </details>
+  </div>
 )
 
 // CodeToHear is the code of another member's keys, with the service that this browser knows.
@@ -25,7 +45,7 @@ export function CodeToHear({ network, keys }: { network: string; keys: string })
 // show it: a false service admits anybody, also without a call.
 export const CodeToRead = ({ keys, pin }: { keys: string; pin?: db.Pin }) => (
   <>
-    <CheckCode keys={keys} service={pin?.key ?? ''} />
+    <CheckCode keys={keys} service={pin?.key} />
     {pin?.how === 'first seen' && (
       <div className="row">
         <Button onPress={() => void db.changePin(pin, now => ({ ...now, how: 'check code' }))}>

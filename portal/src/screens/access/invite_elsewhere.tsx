@@ -5,6 +5,7 @@ import * as people from '../../api/people'
 import * as commands from '../../commands'
 import { readPublicKeys } from '../../crypto/public_files'
 import { readKeys, type MemberKeys } from '../../review'
+import { CheckCode } from '../../trust/check_code'
 import { useDerived } from '../../ui/derived'
 import { Button, Cli, Drop, Panel, ProblemView, Title } from '../../ui/ui'
 
@@ -51,7 +52,7 @@ export const AcceptedElsewhere = ({ keys }: { keys: MemberKeys }) => (
     <Title>Invitation accepted</Title>
     <Panel>
       <p className="prose">Read this check code to the person who invited you, on the phone for example.</p>
-      <span className="check-code">{keys.checkCode}</span>
+      <CheckCode keys={keys.checkCode} />
       <p className="small">{keys.encryptionKey ? 'With' : 'Without'} an encryption key for a recovery share.</p>
       <p className="prose">
         This command prints an address that signs you in. Run it before the members vote, to see that your key can sign.

@@ -288,8 +288,8 @@ function AddInvited({
       }
     >
       <p className="prose">
-        Call {name} to compare the check code. If it differs, withdraw the invitation. The command line shows only its
-        first eight groups.
+        Call {name} to compare the check code. If it differs, withdraw the invitation. On the command line, {name} sees
+        only the words for the keys.
       </p>
       <Namesakes network={n.name} names={[i.name]} />
       {i.recovery && !i.encryptionKey && (
