@@ -34,8 +34,13 @@ async function create() {
   await button('Add sample data').waitFor()
 }
 
-async function pass(what) {
+// pass proposes and accepts. screen names the limit of words for the dialog.
+async function pass(what, screen) {
   await button(what).click()
+  if (screen) {
+    await dialog.getByText('with new keys').waitFor()
+    await alice.isBrief(screen)
+  }
   await button('Propose and accept', dialog).click()
   await dialog.waitFor({ state: 'detached' })
 }
@@ -90,7 +95,7 @@ async function sharedRisk() {
   const before = alice.steps
   await create()
   await alice.seen('checklist')
-  await pass('Add sample data')
+  await pass('Add sample data', 'sample of shared-risk')
   await pass('Close the round')
   const sums = await table('Sum by sector').innerText()
   const steps = alice.steps - before
@@ -144,11 +149,12 @@ async function fourEyes() {
   bob('member', 'activate')
 
   await alice.go('Overview')
-  await pass('Add sample data')
+  await pass('Add sample data', 'sample of four-eyes')
   await page.reload()
   await alice.sees('The proposal needs more votes')
   assert.equal(await button('Add sample data').count(), 0)
   await alice.kept('sample-waiting')
+  const admission = await waiting.getAttribute('href')
   await bobAccepts()
   await save('approval.json')
   const [system] = /sample-\w+/.exec(await table('Approval').innerText())
@@ -163,6 +169,9 @@ async function fourEyes() {
   await heading('Sample data').waitFor({ state: 'detached' })
   assert.deepEqual([await users(at), await read(`${at}/app/policies`)], [[], { policies: [] }])
   assert.equal(await heading('First steps').count(), 0)
+  await page.goto(origin + admission)
+  for (const text of ['Add user Sample Cy', 'What changed']) await alice.sees(text)
+  await alice.isBrief('accepted sample of four-eyes')
 }
 
 // registry loses its connection after the first entry.

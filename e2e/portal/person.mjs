@@ -1,5 +1,6 @@
 // Somebody with a browser of their own, and what every member does there. Steps are counted in the
 // page: each click on a control, and each field that gets a value.
+import assert from 'node:assert/strict'
 import { check, kept, look, open, pinned, shots } from './browser.mjs'
 import { entryOf, linkTo } from './navigation.mjs'
 import { pressToSign } from './passphrase.mjs'
@@ -40,6 +41,16 @@ function toFront(page) {
   inFront = page
 }
 
+// The most words that a screen shows while nothing is unfolded.
+const wordsMax = {
+  'empty wizard': 245,
+  'sample of four-eyes': 105,
+  'sample of shared-risk': 155,
+  'sample of registry': 70,
+  'accepted sample of four-eyes': 160,
+  'accepted sample of registry': 130,
+}
+
 const signed = new Set() // kinds of messages whose dialog has its pictures
 
 export async function person(browser, origin, name, options = {}) {
@@ -68,6 +79,13 @@ export async function person(browser, origin, name, options = {}) {
     sees: text => front().getByText(text).first().waitFor(),
     seen: screen => (shots ? look : check)(s, screen),
     kept: screen => kept(s, screen),
+    // isBrief checks the dialog or page that is shown against its limit of words, and that it shows no whole hash or key.
+    async isBrief(screen) {
+      const text = await ((await dialog.count()) ? dialog : main).innerText()
+      const words = text.trim().split(/\s+/).length
+      assert.ok(words <= wordsMax[screen], `${screen} has ${words} words, want at most ${wordsMax[screen]}: ${text}`)
+      assert.doesNotMatch(text, /\w{64}/, screen)
+    },
     pinned: (network, isDone) => pinned(front(), network, isDone),
     // go opens a page by the side bar and its tabs, unless that page is shown.
     async go(text) {
@@ -110,7 +128,7 @@ export async function person(browser, origin, name, options = {}) {
       if (loss) await front().getByLabel(/accept the loss of \d+ transaction/i).check()
       await pressToSign(button(`Approve as ${name}`))
     },
-    // checkCode returns both lines of the first code in a part of the page.
+    // checkCode returns the words of the first code in a part of the page.
     checkCode: (at = main) => front(at).locator('.codes').first().innerText(),
     // choose opens the dialog of a vote once the member can read what would change, which moves the buttons.
     async choose(how) {

@@ -8,8 +8,12 @@ import { members } from './people.mjs'
 export async function example() {
   const { Alice: alice, Carol: carol } = members
   await alice.button('Add sample data').click()
+  await alice.sees('Set registry issuer, with a new key')
+  await alice.isBrief('sample of registry')
   await alice.signs('Propose and accept', 'sample-data')
-  await carol.votes()
+  await carol.votes('Accept', () => carol.sees(/^did:jwk:/)) // she has not made the key, so she sees it
+  await carol.sees('What changed')
+  await carol.isBrief('accepted sample of registry')
   truth.proposals[shownProposal(carol)] = 'Accepted'
   await alice.save(alice.button('Download statement.cose'), 'statement.cose')
   assert.match(file('statement.cose'), /Sample release 2\.0/)

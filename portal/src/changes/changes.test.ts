@@ -7,7 +7,11 @@ import { ActionList, withShortKeys } from './changes'
 
 const state = vi.hoisted(() => ({ read: {} }))
 vi.mock('../ui/derived', () => ({ useDerived: () => ({ value: state.read }) }))
-vi.mock('../network/described', () => ({ ActionHeading: () => 'heading', ArgumentName: () => null }))
+vi.mock('../network/described', () => ({
+  ActionHeading: () => 'heading',
+  ActionDescription: () => null,
+  ArgumentName: () => null,
+}))
 vi.mock('../network/replacement', () => ({
   ReplacementNotice: () => null,
   useReplacement: (_: string, actions: Action[]) => ({ data: { found: actions.length === 2 } }),
@@ -27,12 +31,15 @@ test('a decided replacement folds its two actions', () => {
   expect(unfolded(['set_member'], {})).toContain('heading')
 })
 
-test('an opening shows its identities until it is decided', () => {
-  const opening = ['transition_service_to_open']
-  expect(unfolded(opening, { open: true })).toContain(ID)
-  expect(unfolded(opening, { onShown: () => undefined })).toContain(ID)
-  expect(unfolded(opening, {})).not.toContain(ID)
-})
+test.each(['transition_service_to_open', 'set_user', 'set_member', 'pay'])(
+  '%s shows its arguments until it is decided',
+  name => {
+    const names = [name]
+    expect(unfolded(names, { open: true })).toContain(ID)
+    expect(unfolded(names, { onShown: () => undefined })).toContain(ID)
+    expect(unfolded(names, {})).not.toContain(ID)
+  },
+)
 
 test('namesakes have short IDs, if those tell them apart', () => {
   const shown = (...ids: string[]) =>

@@ -8,30 +8,34 @@ import * as api from '../api/portal'
 import * as db from '../crypto/db'
 import type { Action } from '../intents'
 import { Margins } from '../network/margins'
-import { ActionHeading, ArgumentName } from '../network/described'
+import { ActionDescription, ActionHeading, ArgumentName } from '../network/described'
 import { ReplacementNotice, useReplacement } from '../network/replacement'
 import { readProposal, type Item, type Known } from '../review'
 import { isKnown } from '../titles'
 import { CodeToHear } from '../trust/check_code'
 import { useDerived } from '../ui/derived'
 import { TextChange } from '../ui/diffview'
-import { Button, EmptyState, Facts, Loading, Mark, Notice, Panel, ProblemView, plain } from '../ui/ui'
+import { Button, EmptyState, Facts, Loading, Mark, Notice, Panel, ProblemView, count, plain } from '../ui/ui'
 import { AppDiff } from './app_diff'
 import { Compared } from './compared'
+import { OwnActions } from './own_actions'
 import type { Submitted } from './source_check'
 
+const GLANCE = 300 // characters
+
+interface ChangedProps {
+  facts: Fact[]
+  title: string
+  effects?: string[]
+  decided?: boolean // then more than a glance takes in is folded
+}
+
 // Changed lists old and new values. Texts of several lines are shown as differences.
-export function Changed({ facts, title, effects }: { facts: Fact[]; title: string; effects?: string[] }) {
+export function Changed({ facts, title, effects, decided }: ChangedProps) {
   const values = facts.filter(f => !f.text)
-  return (
-    <Panel
-      flush
-      title={
-        <>
-          {title} <Mark kind="reported" text="from the rows of the tables" />
-        </>
-      }
-    >
+  const isLong = facts.map(f => [f.what, f.old, f.new].join('')).join('').length > GLANCE
+  const changes = (
+    <>
       {values.length > 0 && (
         <dl className="changes">
           {values.map((f, i) => (
@@ -77,6 +81,25 @@ export function Changed({ facts, title, effects }: { facts: Fact[]; title: strin
       {!facts.length && !effects?.length && (
         <EmptyState slim>No change in the tables that the managed service can read.</EmptyState>
       )}
+    </>
+  )
+  return (
+    <Panel
+      flush
+      title={
+        <>
+          {title} <Mark kind="reported" text="from the rows of the tables" />
+        </>
+      }
+    >
+      {decided && isLong ? (
+        <details className="all-changes">
+          <summary>{count(facts.length, 'value')}</summary>
+          {changes}
+        </details>
+      ) : (
+        changes
+      )}
     </Panel>
   )
 }
@@ -101,13 +124,15 @@ async function knownHere(network: string): Promise<Known> {
 }
 
 // ActionList shows all that the text of a proposal has. While the proposal is open, it adds differences
-// to the present state. Those, and the names, are the word of the managed service.
+// to the present state. Those, and the names, are the word of the managed service. Once it is decided, nobody has to
+// compare its arguments, so they are folded.
 export function ActionList({
   network,
   text,
   names,
   open,
   proposal,
+  keyArgument,
   onShown,
 }: {
   network: string
@@ -115,6 +140,7 @@ export function ActionList({
   names: Record<string, string>
   open: boolean
   proposal?: Omit<Submitted, 'text'> // on the page of a submitted proposal
+  keyArgument?: string // as for SignDialog
   onShown?: (text: string) => void
 }) {
   const { value: read, error } = useDerived(async () => readProposal(text, await knownHere(network)), [network, text])
@@ -132,27 +158,38 @@ export function ActionList({
       {read.actions.map(({ action, items }, i) => {
         const { bundle, constitution, allowed } = (action.args ?? {}) as Record<string, unknown>
         const app = action.name === 'set_js_app'
-        const opened = !undecided && action.name === 'transition_service_to_open'
         const rules = action.name === 'set_constitution' && typeof constitution === 'string'
+        const args = ['set_member', 'remove_member'].includes(action.name) ? (
+          <MemberItems network={network} items={items} />
+        ) : (
+          <Items
+            items={app ? items.map(foldDefault) : items}
+            brief={!!proposal}
+            folded={app || rules}
+            label={name => <ArgumentName network={network} action={action.name} name={name} />}
+          />
+        )
+        const description = <ActionDescription network={network} action={action} />
         return (
           <li key={i}>
             {actions.length > 1 && <span aria-hidden="true">{i + 1}</span>}
             <div className="body stack">
               <ActionHeading network={network} action={action} names={names} />
+              {(undecided || !items.length) && description}
               {open && app && (
                 <AppDiff network={network} bundle={bundle} proposal={proposal && { ...proposal, text }} />
               )}
               {open && rules && <ConstitutionDiff network={network} text={constitution} />}
               {action.name === 'set_sealed_resume' && !!allowed && <SealedResumePrice />}
-              {['set_member', 'remove_member'].includes(action.name) ? (
-                <MemberItems network={network} items={items} />
-              ) : (
-                <Items
-                  items={app ? items.map(foldDefault) : opened ? items.map(foldIdentity) : items}
-                  brief={!!proposal}
-                  folded={app || rules || opened}
-                  label={name => <ArgumentName network={network} action={action.name} name={name} />}
-                />
+              {undecided && args}
+              {!undecided && items.length > 0 && (
+                <details>
+                  <summary>Details</summary>
+                  <div className="stack">
+                    {description}
+                    {args}
+                  </div>
+                </details>
               )}
             </div>
           </li>
@@ -160,12 +197,16 @@ export function ActionList({
       })}
     </ol>
   )
+  const isReplacement = replacement.data?.found && !(undecided && replacement.data.reported)
   return (
     <>
       {undecided && <ReplacementNotice network={network} actions={actions} />}
-      {replacement.data?.found && !(undecided && replacement.data.reported) ? (
+      {keyArgument && <OwnActions actions={actions} keyArgument={keyArgument} />}
+      {isReplacement || keyArgument ? (
         <details>
-          <summary>The two actions that replace the key</summary>
+          <summary>
+            {isReplacement ? 'The two actions that replace the key' : 'Keys, and what the arguments mean'}
+          </summary>
           {list}
         </details>
       ) : (
@@ -221,9 +262,6 @@ const SealedResumePrice = () => (
 // Each deployment has this argument with its default value, so it goes with the folded texts.
 const foldDefault = (item: Item): Item =>
   item.name === 'disable_bytecode_cache' && item.value === 'false' ? { ...item, long: true } : item
-
-// Members compare a service's identities only before they decide.
-const foldIdentity = (item: Item): Item => (item.name.endsWith('_service_identity') ? { ...item, long: true } : item)
 
 // withShortKeys shortens the IDs that tell namesakes apart, unless two of them would then look the same.
 export function withShortKeys(facts: Fact[]): Fact[] {

@@ -43,10 +43,7 @@ export const NewPassphrase = ({ label, value, onChange }: Props & { label: strin
 export const NewKeyFields = ({ value, onChange }: Props) => (
   <>
     <NewPassphrase label="Passphrase of your key file" value={value} onChange={onChange} />
-    <p className="hint">
-      It locks the key in this browser, and encrypts the file that is downloaded as your copy. Nobody can reset it. You
-      can add a passkey later, under Keys.
-    </p>
+    <p className="hint">It locks your key here, and in the downloaded file. Nobody can reset it.</p>
     <Check value={value.noCopy} onChange={noCopy => onChange({ ...value, noCopy })}>
       No file: I accept that the key is lost if this site's data is cleared
     </Check>

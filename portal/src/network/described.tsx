@@ -77,12 +77,20 @@ export function ActionHeading({ network, action, names }: Named & { action: Acti
         <p className="muted">The portal does not know this action. The constitution decides what it does.</p>
       </>
     )
+  return (
+    <span className="described">
+      <b>{sentence}</b> <DescribedMark />
+    </span>
+  )
+}
+
+// ActionDescription quotes what the constitution says about an action that is not built in.
+export function ActionDescription({ network, action }: { network: string; action: Action }) {
+  const description = useDescriptions(network, !isKnown(action.name)).data?.get(action.name)
+  if (!description) return null
   const about = lineOf(description.description, 300)
   return (
     <>
-      <span className="described">
-        <b>{sentence}</b> <DescribedMark />
-      </span>
       {about && <p className="described">“{about}”</p>}
       <p className="hint">
         The managed service reports this description. The constitution’s code decides what <code>{action.name}</code>{' '}

@@ -65,6 +65,7 @@ export function SignContent({
   refused,
   sent,
   names,
+  keyArgument,
   onLeave,
   onShown,
 }: {
@@ -74,6 +75,7 @@ export function SignContent({
   refused: boolean // the ballot needs a confirmed subject
   sent: boolean // an equal proposal can then be this one
   names: Record<string, string>
+  keyArgument?: string
   onLeave: () => void
   onShown: (text: string) => void // the actions of this proposal are on the screen
 }) {
@@ -98,7 +100,16 @@ export function SignContent({
   ]
   return (
     <>
-      {proposal && <ActionList network={network} text={proposal.rest} names={names} open onShown={shown} />}
+      {proposal && (
+        <ActionList
+          network={network}
+          text={proposal.rest}
+          names={names}
+          keyArgument={keyArgument}
+          open
+          onShown={shown}
+        />
+      )}
       <Given rows={rows} />
       {subject?.confirmed === false && (
         <p className="s-attention">

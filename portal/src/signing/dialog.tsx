@@ -43,6 +43,9 @@ interface Props {
   only?: string // the one member who can sign it
   anyStatus?: boolean // also members who are not active yet
   names?: Record<string, string> // of users and members by ID, as the server reports them
+  // keyArgument is for a proposal that the page has written without any input from others. It names the argument that has
+  // keys which the page has just created. The dialog folds those, and shows the other arguments in plain words.
+  keyArgument?: string
   subject?: string // for a ballot or withdrawal: the text of the proposal that the member has read
   onConfirmed?: (yes: boolean) => void // whether a node says that the proposal has that text
 }
@@ -75,6 +78,7 @@ function Signing({
   only,
   anyStatus,
   names,
+  keyArgument,
   subject,
   onConfirmed,
 }: Props) {
@@ -200,6 +204,7 @@ function Signing({
           refused={about.refused}
           sent={!!busy || finished}
           names={allNames}
+          keyArgument={keyArgument}
           onLeave={onClose}
           onShown={setShown}
         />

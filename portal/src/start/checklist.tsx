@@ -135,6 +135,7 @@ function FirstSteps({ n, trust, otherwise }: Props) {
           title={vote.label}
           open
           make={() => toSign('proposal', propose(n.status.appUri, vote.actions))}
+          keyArgument={vote.keyArgument}
           onClose={() => setVote(undefined)}
           onDone={() => {
             setVote(undefined)

@@ -13,6 +13,7 @@ export interface Vote {
   label: string
   about: string
   actions: Action[]
+  keyArgument?: string // as for SignDialog
 }
 
 export interface Result {
@@ -33,6 +34,7 @@ export interface Example {
   // participation fills the forms of all that a first real user needs, where the action of access is not enough.
   participation?(network: string, name: string): Promise<Prefilled>
   parties: string[] // each gets a key
+  keyArgument: string // in which the actions of the admission have these keys
   admission(keys: Held[]): Promise<Action[]>
   // find returns the actions that remove all samples, and whether one of them has these keys.
   // hasRealParty is for an application whose parties are not users of the network.

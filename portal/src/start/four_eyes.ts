@@ -25,6 +25,7 @@ export const fourEyes: Example = {
     hint: 'an organisation and the role “approver”',
   },
   parties: ['Sample Ann', 'Sample Bo', 'Sample Cy'],
+  keyArgument: 'cert',
 
   admission: async keys => [
     {

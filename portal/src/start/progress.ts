@@ -25,8 +25,8 @@ export async function begin(n: api.Network, example: Example): Promise<Vote> {
     example.parties.map(async name => hold(await makeMember(name, false, certificateTime()), n.name, name, false)),
   )
   await db.putDraft(placeOf(n), keys)
-  const about = `${example.effect} The keys are new, and stay in this browser.`
-  return { label: 'Add sample data', about, actions: await example.admission(keys) }
+  const about = `${example.effect} The keys stay in this browser.`
+  return { label: 'Add sample data', about, actions: await example.admission(keys), keyArgument: example.keyArgument }
 }
 
 async function proceed(n: api.Network, example: Example, offered: boolean): Promise<Progress> {

@@ -45,6 +45,7 @@ export const registry: Example = {
   remains: 'The sample entries stay: the register deletes nothing.',
   access: { action: 'set_registry_issuer', label: 'admit it as an issuer', hint: 'the did:jwk that the page shows' },
   parties: [ISSUER],
+  keyArgument: 'issuer',
 
   admission: async keys => [
     {

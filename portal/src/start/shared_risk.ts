@@ -40,6 +40,7 @@ export const sharedRisk: Example = {
     hint: 'the certificate that you download there. The same proposal opens a round for your file, if none is open',
   },
   parties: Array.from({ length: 10 }, (_, i) => `Sample bank ${i + 1}`),
+  keyArgument: 'cert',
 
   async participation(network, name) {
     const rows = await presentRows(network, 'public:ccf.gov.shared_risk.rounds')

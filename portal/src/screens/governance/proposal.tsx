@@ -238,7 +238,9 @@ function Proposal({ id, ...page }: PageProps & { id: string }) {
         </details>
       </Panel>
       {p && state === 'Open' && <Consequences n={n} id={id} actions={actions} />}
-      {!!history.data?.changes.length && <Changed title="What changed" facts={withShortKeys(history.data.changes)} />}
+      {!!history.data?.changes.length && (
+        <Changed title="What changed" facts={withShortKeys(history.data.changes)} decided />
+      )}
       <div className="cols">
         {(tally || state === 'Open') && <Votes tally={tally} ballots={p?.ballotCount ?? known!.ballots} held={held} />}
         <Panel title="Timeline" actions={<Export network={n.name} id={id} disabled={!known} />}>

@@ -7,16 +7,17 @@ import type { Part } from './draft'
 export const rebootChoice = (value?: AfterReboot) => choices.find(c => c.value === value)
 
 export function RebootChoice({ n, set }: Part) {
+  const chosen = rebootChoice(n.afterReboot)
   return (
     <Panel>
       <Choices
-        label="After a reboot or a power cut, when all nodes have stopped"
+        label="After a reboot of all nodes"
         value={n.afterReboot!}
         onChange={afterReboot => set({ afterReboot })}
-        options={choices.map(c => ({ value: c.value as AfterReboot, name: c.title, text: c.means }))}
+        options={choices.map(c => ({ value: c.value as AfterReboot, name: c.title }))}
       />
       <p className="prose" aria-live="polite">
-        <b>The price:</b> {rebootChoice(n.afterReboot)?.price}{' '}
+        {chosen?.means} <b>The price:</b> {chosen?.price}{' '}
         <a href="/portal/docs/operate/after-reboot" target="_blank" rel="noreferrer">
           Compare the choices
         </a>

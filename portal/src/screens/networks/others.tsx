@@ -28,7 +28,7 @@ export function Others({ n, set }: Part) {
         </>
       }
     >
-      {!n.members.length && <p className="muted">None yet. You can invite organisations when the network runs.</p>}
+      {!n.members.length && <p className="muted">You can invite them later.</p>}
       {n.members.length > 0 && (
         <ul className="steps">
           {n.members.map((m, i) => (

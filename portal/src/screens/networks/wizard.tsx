@@ -7,30 +7,17 @@ import * as db from '../../crypto/db'
 import { createNetwork, type NewNetwork } from '../../intents'
 import { createKey } from '../../lock/keyring'
 import { NewKeyFields, notChosen, passphraseMissing, type Chosen } from '../../lock/new_passphrase'
-import {
-  Button,
-  Choices,
-  Cli,
-  Facts,
-  Field,
-  Notice,
-  Panel,
-  ProblemView,
-  Segments,
-  Title,
-  count,
-  download,
-} from '../../ui/ui'
+import { Button, Choices, Cli, Field, Notice, Panel, ProblemView, Segments, Title, count, download } from '../../ui/ui'
 import { Request, run } from '../../network/act'
 import { applications } from '../../network/applications'
-import { DEFAULT_CURVE, curveNames } from '../../network/curve'
 import { allowActivation } from '../../signing/activate'
 import { expectConfirmation, keepCharter, makeCharter } from '../../trust/charter'
-import { RebootChoice, rebootChoice } from './after_reboot'
+import { RebootChoice } from './after_reboot'
 import { fresh, type Member } from './draft'
 import { FoundingMargins } from './margins'
 import { AllowedCode, LedgerType, Options } from './options'
 import { Others } from './others'
+import { Review } from './review'
 import { wantsOwnConstitution, constitutionMissing } from './constitution'
 import { OwnPortal } from '../../signing/own_portal'
 import { createdAt } from '../../network/trust'
@@ -185,12 +172,7 @@ export function Wizard() {
   const all = founder.name.trim() ? [{ name: founder.name.trim(), encryptionKey: 'later' }, ...n.members] : n.members
   return (
     <>
-      <Title
-        crumb={<Link href="/networks">Networks</Link>}
-        lead="Start with a ledger or an example, or deploy your own application later."
-      >
-        Create a network
-      </Title>
+      <Title crumb={<Link href="/networks">Networks</Link>}>Create a network</Title>
       <div className="wizard">
         <div className="stack wide">
           {virtual === false && (
@@ -226,7 +208,7 @@ export function Wizard() {
                 value={n.name}
                 onChange={name => set({ name })}
                 error={nameError}
-                hint="Unique in this managed service. It cannot be changed later"
+                hint="It cannot be changed later"
               />
               <div className="field">
                 <span className="label" aria-hidden="true">
@@ -250,19 +232,10 @@ export function Wizard() {
             {virtual !== undefined && <RebootChoice n={n} set={set} />}
             <Panel title={n.members.length ? 'You' : 'You, the first member'}>
               <p className="prose muted">
-                Members govern the network: they vote on its code, members and rules. Your key is created in this
-                browser when you press <i>Create network</i>, and you join with it when the network runs. Only its
-                certificate leaves the browser.{' '}
-                {names.data?.refused.grant
-                  ? 'To sign in with it, you need an invitation from an owner.'
-                  : 'You can sign in with it, as a member.'}
+                Members vote on changes. This browser creates your key.
+                {names.data?.refused.grant && ' To sign in with it, you need an invitation from an owner.'}
               </p>
-              <Field
-                label="Your name"
-                value={founder.name}
-                onChange={name => setFounder({ ...founder, name })}
-                hint="The name that other members see"
-              />
+              <Field label="Your name" value={founder.name} onChange={name => setFounder({ ...founder, name })} />
               <NewKeyFields value={founder} onChange={chosen => setFounder({ ...founder, ...chosen })} />
             </Panel>
           </form>
@@ -274,38 +247,8 @@ export function Wizard() {
           </details>
         </div>
         <aside aria-label="Review">
-          <Panel title="Review + create">
-            <Facts
-              rows={[
-                ['Network', n.name || '–'],
-                ['Nodes', `${n.nodeCount}${n.zones.length ? ` over ${n.zones.join(', ')}` : ''}`],
-                ['Members', all.map(m => m.name).join(', ') || '–'],
-                [
-                  'Application',
-                  n.app === 'ledger' ? `${n.ledgerType} ledger` : applications.find(a => a.value === n.app)?.name,
-                ],
-                ['After a reboot', virtual === undefined ? '–' : rebootChoice(n.afterReboot)?.title],
-                ['Code of the nodes', n.policy ? `as in ${n.policy.name}` : 'not compared'],
-                ['Curve', curveNames[n.curve ?? DEFAULT_CURVE]],
-                ['Constitution', wantsOwnConstitution(n) ? 'your own' : 'managed: a majority decides'],
-                [
-                  'Backups',
-                  n.backupEvery === '24h'
-                    ? 'at creation, then every day'
-                    : n.backupEvery === '1h'
-                      ? 'at creation, then every hour'
-                      : 'on request',
-                ],
-              ]}
-            />
-            <p className="small muted">
-              This browser keeps your choices, and joins no service that differs from them. Other founders get them from
-              you, as a file under Members.
-            </p>
-            <p className="small muted">
-              <b>Virtual nodes</b> are for development only: the operator of the machine can read their data. Nodes are
-              virtual unless this server runs them on confidential hardware.
-            </p>
+          <Panel>
+            <Review n={n} members={all.map(m => m.name)} virtual={virtual} />
             {error !== undefined && <ProblemView error={error} />}
             <Button kind="primary" type="submit" form="create" disabled={busy || !!missing}>
               {busy ? 'Creating…' : 'Create network'}
@@ -314,7 +257,7 @@ export function Wizard() {
               {missing && `${missing}.`}
             </p>
             <details className="how">
-              <summary>On the command line, and as an API request</summary>
+              <summary>Command line and API</summary>
               <div className="stack">
                 <p className="small muted">The file contains certificates and public keys, but no private keys.</p>
                 <Cli line={intent.cli} />
