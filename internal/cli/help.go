@@ -12,7 +12,7 @@ var helpGroups = []struct {
 	title    string
 	commands []string
 }{
-	{"Every day:", []string{"context", "portal", "status"}},
+	{"Every day:", []string{"context", "login", "logout", "portal", "status"}},
 	{"For members:", []string{"charter", "constitution", "jwt", "keeper", "member", "proposal", "recovery", "trust", "user"}},
 	{"For developers and users:", []string{"app", "entry", "proxy", "sandbox"}},
 	{"For operators:", []string{"backup", "image", "logs", "migrate", "network", "node", "operation", "seat", "selftest", "server", "upgrade"}},

@@ -2,10 +2,9 @@ package managedcmd
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
-	"net/netip"
-	"net/url"
 	"os"
 	"path/filepath"
 	"slices"
@@ -16,6 +15,7 @@ import (
 	"synod/internal/cli/command"
 	"synod/internal/managed/armclient"
 	"synod/internal/managed/azure"
+	"synod/internal/managed/login"
 )
 
 // credentials says whether a connection may have the user's token.
@@ -50,19 +50,36 @@ func (n *control) connection(use credentials) (armclient.Config, error) {
 	if err != nil {
 		return cfg, err
 	}
-	if n.ca != "" {
+	cfg.Authority, err = n.namedCA()
+	if err != nil {
+		return cfg, err
+	}
+	if cfg.Authority != nil {
 		cfg.Token = cmp.Or(cfg.Token, localToken)
-		cfg.Authority, err = textfile.ReadPEM(n.ca)
-		if err != nil {
-			return cfg, unreadCA(err)
-		}
 		return cfg, nil
 	}
 	err = n.trustByDefault(&cfg, localToken)
 	return cfg, err
 }
 
-// chooseToken sets the token that the user has chosen. If there is none, it returns that of the data directory, or "".
+// namedCA returns the CA that the user has named for the server, now or for synod login, or nil.
+func (n *control) namedCA() ([]byte, error) {
+	if n.ca != "" {
+		text, err := textfile.ReadPEM(n.ca)
+		if err != nil {
+			return nil, unreadCA(err)
+		}
+		return append([]byte{}, text...), nil // an empty file must not stand for the system's CAs
+	}
+	session, err := login.Open(n.env.State()).Read(n.address())
+	if err == nil && session.Authority != "" {
+		return []byte(session.Authority), nil
+	}
+	return nil, nil
+}
+
+// chooseToken sets the token that the user has passed, or else the sign-in of synod login for this server.
+// If there is neither, it returns the token of the data directory, or "".
 func (n *control) chooseToken(cfg *armclient.Config) (localToken string, err error) {
 	cfg.Token = n.env.Getenv("SYNOD_TOKEN")
 	if cfg.Token != "" {
@@ -70,6 +87,14 @@ func (n *control) chooseToken(cfg *armclient.Config) (localToken string, err err
 	}
 	if n.tokenFile != "" {
 		cfg.Token, err = readToken(n.tokenFile)
+		return "", err
+	}
+	server, sessions := cfg.URL, login.Open(n.env.State())
+	_, err = sessions.Read(server)
+	if err == nil {
+		cfg.CurrentToken = func(ctx context.Context) (string, error) { return sessions.Token(ctx, server) }
+	}
+	if !errors.Is(err, login.ErrNone) {
 		return "", err
 	}
 	localToken, err = readToken(filepath.Join(n.data, "token"))
@@ -100,7 +125,7 @@ func (n *control) trustByDefault(cfg *armclient.Config, localToken string) error
 		return unreadCA(err)
 	}
 	cfg.Authority = ownCA
-	isLocalServer := notRunning == nil && (armclient.Origin(info.URL) == armclient.Origin(cfg.URL) || isLoopback(cfg.URL))
+	isLocalServer := notRunning == nil && (armclient.Origin(info.URL) == armclient.Origin(cfg.URL) || armclient.IsLoopback(cfg.URL))
 	switch {
 	case isLocalServer:
 		cfg.Token = cmp.Or(cfg.Token, localToken)
@@ -121,15 +146,6 @@ func unreadCA(err error) error {
 	return hint.Add(fmt.Errorf("read the server's CA certificate: %w", err),
 		"name a server on another machine with --server, and its CA with --server-ca unless this machine trusts that CA. "+
 			"For a server on this machine, pass its data directory with --data. If no server runs yet, start `synod server` in another terminal")
-}
-
-func isLoopback(address string) bool {
-	u, err := url.Parse(address)
-	if err != nil {
-		return false
-	}
-	ip, _ := netip.ParseAddr(u.Hostname()) //nolint:errcheck // a name is no address of any kind
-	return ip.IsLoopback() || u.Hostname() == "localhost"
 }
 
 // address is where the server is: what a flag says, or the server that runs on the

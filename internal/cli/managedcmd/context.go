@@ -116,7 +116,12 @@ func AskServer(ctx context.Context, env *command.Env, c *contexts.Context) (*Rep
 	m := c.Managed
 	own := *env
 	if m.HasToken() || cmp.Or(env.Getenv("SYNOD_SERVER"), m.Server) != m.Server {
-		own.Getenv = func(string) string { return "" } // SYNOD_TOKEN may be that of another server
+		own.Getenv = func(name string) string {
+			if name == "SYNOD_TOKEN" { // it may be that of another server
+				return ""
+			}
+			return env.Getenv(name)
+		}
 	}
 	n := networkName{name: m.Network, control: &control{
 		env: &own, data: command.ServerVariables(env, c)["SYNOD_SERVER_DATA"], url: m.Server, ca: m.ServerCA, tokenFile: m.TokenFile,

@@ -54,6 +54,15 @@ func newControl(env *command.Env, c *cobra.Command) *control {
 	return n
 }
 
+// newTokenlessControl is newControl for a command that sends no token.
+func newTokenlessControl(env *command.Env, c *cobra.Command) *control {
+	n := newControl(env, c)
+	for _, unused := range []string{"token-file", "subscription"} {
+		c.Flags().Lookup(unused).Hidden = true
+	}
+	return n
+}
+
 // newNetworkControl adds the flags that name one network, too. Its name is
 // also taken as an argument.
 func newNetworkControl(env *command.Env, c *cobra.Command) (*control, *networkName) {

@@ -33,12 +33,9 @@ type subscriber struct {
 }
 
 func newSubscriber(env *command.Env, c *cobra.Command) *subscriber {
-	s := &subscriber{control: newControl(env, c)}
+	s := &subscriber{control: newTokenlessControl(env, c)}
 	c.Use += " --as MEMBER"
 	c.Flags().StringVar(&s.as, "as", "", propose.AsHelp)
-	for _, unused := range []string{"token-file", "subscription"} {
-		c.Flags().Lookup(unused).Hidden = true
-	}
 	return s
 }
 

@@ -44,6 +44,16 @@ type TokenRenewal struct {
 // HeaderWarning is the header with which the server announces the end of the caller's access token or client certificate.
 const HeaderWarning = "x-synod-warning"
 
+// HeaderLogin is in a response with status 401 if the server offers a Login.
+const HeaderLogin = "x-synod-login"
+
+// Login says where a command line can sign in. It then sends the issuer's ID tokens as bearer tokens.
+type Login struct {
+	Issuer   string   `json:"issuer"`
+	ClientID string   `json:"clientId"` // of a public client
+	Scopes   []string `json:"scopes"`
+}
+
 // Token is a personal access token. Only the response to its creation has the secret.
 type Token struct {
 	redact.Struct

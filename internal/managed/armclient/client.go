@@ -39,6 +39,8 @@ type Config struct {
 	APIVersion string // for calls without their own
 	Origin     string // sent as the header Origin, which the portal needs of a call without a token
 
+	// CurrentToken, if set, returns the token for each request that has no other.
+	CurrentToken func(context.Context) (string, error)
 	// Warn, if set, gets the server's first warning, such as that the token ends soon.
 	Warn func(text string)
 }
@@ -178,7 +180,11 @@ func (c *Client) Do(ctx context.Context, call Call, out any) (*Response, error) 
 	if call.In != nil {
 		req.Header.Set("Content-Type", "application/json")
 	}
-	if token := cmp.Or(call.Token, c.cfg.Token); token != "" {
+	token, err := c.tokenFor(ctx, call)
+	if err != nil {
+		return nil, err
+	}
+	if token != "" {
 		req.Header.Set("Authorization", "Bearer "+token)
 	}
 	if c.cfg.Origin != "" {
@@ -215,6 +221,9 @@ func (c *Client) Do(ctx context.Context, call Call, out any) (*Response, error) 
 		Status: resp.StatusCode, ETag: resp.Header.Get("ETag"), RequestID: resp.Header.Get("x-ms-request-id"),
 		Operation: resp.Header.Get("Azure-AsyncOperation"), TLS: resp.TLS,
 	}
+	if resp.StatusCode == http.StatusUnauthorized && resp.Header.Get(api.HeaderLogin) != "" {
+		return nil, hint.Add(readError(a, text), c.loginAdvice())
+	}
 	if resp.StatusCode/100 != 2 {
 		return nil, readError(a, text)
 	}
@@ -224,6 +233,22 @@ func (c *Client) Do(ctx context.Context, call Call, out any) (*Response, error) 
 		}
 	}
 	return a, nil
+}
+
+func (c *Client) tokenFor(ctx context.Context, call Call) (string, error) {
+	token := cmp.Or(call.Token, c.cfg.Token)
+	if token != "" || c.cfg.CurrentToken == nil {
+		return token, nil
+	}
+	return c.cfg.CurrentToken(ctx)
+}
+
+func (c *Client) loginAdvice() string {
+	advice := "sign in with: synod login --server " + hint.Quote(Origin(c.cfg.URL))
+	if c.cfg.Token != "" {
+		advice += ". Then unset SYNOD_TOKEN and leave out --token-file, because they take precedence"
+	}
+	return advice
 }
 
 // resolve returns the full address for a path, or for an address that this server returned. It

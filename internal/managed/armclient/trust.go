@@ -4,6 +4,7 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"errors"
+	"net"
 	"net/url"
 	"strings"
 
@@ -43,4 +44,13 @@ func Origin(address string) string {
 		return ""
 	}
 	return "https://" + strings.TrimSuffix(strings.ToLower(u.Host), ":443")
+}
+
+// IsLoopback reports whether an address names this machine as localhost, or by a loopback address.
+func IsLoopback(address string) bool {
+	u, err := url.Parse(address)
+	if err != nil {
+		return false
+	}
+	return u.Hostname() == "localhost" || net.ParseIP(u.Hostname()).IsLoopback()
 }

@@ -49,6 +49,8 @@ type AuthConfig struct {
 	GroupsClaim string
 	// SignIn has the settings for signing in at the issuer with a browser.
 	SignIn SignIn
+	// CLIClientID is the public client of synod login at the issuer, if it is not that of SignIn.
+	CLIClientID string
 	// Client fetches the keys of the issuer. nil stands for the default client.
 	Client *http.Client
 	// Serves reports whether the server's certificate is valid for a host. nil accepts any host.

@@ -2,6 +2,7 @@ package azure
 
 import (
 	"context"
+	"crypto/tls"
 	"errors"
 	"net/http"
 	"slices"
@@ -35,13 +36,15 @@ const (
 type issuer struct {
 	config AuthConfig
 
-	mu       sync.Mutex
-	verifier *oidc.IDTokenVerifier // guarded by mu; nil until the provider has responded
-	asked    time.Time             // guarded by mu
-	calls    string                // guarded by mu; the issuer's name in its metadata, if it differs from the configured one
+	mu        sync.Mutex
+	verifier  *oidc.IDTokenVerifier // guarded by mu; nil until the provider has responded
+	asked     time.Time             // guarded by mu
+	calls     string                // guarded by mu; the issuer's name in its metadata, if it differs from the configured one
+	untrusted bool                  // guarded by mu; the certificate of the issuer did not verify
 
 	// The following are set before verifier, and then stay.
 	signIn *oidc.IDTokenVerifier // of tokens for this server as a client
+	cli    *oidc.IDTokenVerifier // of the ID tokens of synod login; nil if it has no client
 	at     endpoints
 }
 
@@ -57,6 +60,8 @@ func (i *issuer) ready(ctx context.Context) (*oidc.IDTokenVerifier, error) {
 	switch {
 	case i.verifier != nil:
 		return i.verifier, nil
+	case i.untrusted:
+		return nil, offline("The server cannot verify the certificate of the issuer %s. If it is from a private CA, set oidc.ca in the server's configuration.", i.config.Issuer)
 	case i.calls != "":
 		return nil, offline("The metadata of the issuer %s names another issuer, %s. Correct oidc.issuer in the server's configuration.", i.config.Issuer, i.calls)
 	}
@@ -76,6 +81,7 @@ func (i *issuer) discover(ctx context.Context) {
 	// The key set keeps this context for later requests.
 	ctx = oidc.ClientContext(context.WithoutCancel(ctx), &http.Client{Timeout: issuerTimeout, Transport: responses, CheckRedirect: checkRedirect})
 	provider, err := oidc.NewProvider(ctx, i.config.Issuer)
+	i.untrusted = errors.As(err, new(*tls.CertificateVerificationError))
 	var other *oidc.IssuerMismatchError
 	if i.calls = ""; errors.As(err, &other) {
 		i.calls = other.Discovered
@@ -100,6 +106,9 @@ func (i *issuer) discover(ctx context.Context) {
 	}
 	if id := i.config.SignIn.ClientID; id != "" {
 		i.signIn = verifier(id)
+	}
+	if id := i.config.cliClient(); id != "" {
+		i.cli = verifier(id)
 	}
 	i.verifier = verifier(i.config.Audience)
 }
@@ -129,6 +138,10 @@ func (i *issuer) verify(ctx context.Context, token string) (Principal, error) {
 	}
 	ctx, unjudged := withUnjudged(ctx)
 	verified, err := verifier.Verify(ctx, token)
+	isOfCLI := err != nil && i.cli != nil && !*unjudged
+	if isOfCLI {
+		verified, err = i.cli.Verify(ctx, token)
+	}
 	if *unjudged {
 		return Principal{}, offline("The issuer %s does not return its keys, so this token cannot be verified. Retry later.", i.config.Issuer)
 	}
@@ -137,6 +150,11 @@ func (i *issuer) verify(ctx context.Context, token string) (Principal, error) {
 	}
 	var all claims
 	if verified.Claims(&all) != nil {
+		return Principal{}, refused
+	}
+	// Another application's token can have the command line's client among its audiences, as at Keycloak.
+	party := all.text("azp")
+	if isOfCLI && party != "" && party != i.config.cliClient() {
 		return Principal{}, refused
 	}
 	p, ok := all.principal("a token of "+verified.Issuer, i.config.GroupsClaim)

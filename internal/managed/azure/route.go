@@ -38,6 +38,7 @@ const open model.Right = ""
 // routes are matched in order, so fixed segments come before {name}.
 var routes = parseRoutes([]route{
 	{"GET", "metadata/endpoints", versionNone, open, "", returns((*Server).endpoints, 200), nil},
+	{"GET", "metadata/login", versionNone, open, "", returns((*Server).login, 200), nil},
 	{"GET", "healthz", versionNone, open, "", returns((*Server).health, 200), nil},
 	{"GET", "metrics", versionNone, model.Read, "metrics/read", prometheusText((*Server).metrics), nil},
 	{"GET", "ledgeridentity/{name}", versionNone, open, "", returns((*Server).identity, 200), nil},

@@ -423,6 +423,9 @@ func (s *Server) fail(c *call, err error) string {
 	if e.Status == http.StatusUnauthorized {
 		c.w.Header().Set("WWW-Authenticate", s.challenge(c))
 	}
+	if e.Status == http.StatusUnauthorized && s.Auth.config.cliClient() != "" {
+		c.w.Header().Set(api.HeaderLogin, "true")
+	}
 	c.w.Header().Set("x-ms-error-code", e.Code)
 	_ = c.respond(e.Status, api.ErrorResponse{Error: e}) // an Error is JSON
 	return e.Code

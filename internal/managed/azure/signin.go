@@ -37,6 +37,13 @@ type SignIn struct {
 	Scopes []string
 }
 
+func (s SignIn) scopes() []string {
+	if len(s.Scopes) == 0 {
+		return []string{oidc.ScopeOpenID, "profile", "email"}
+	}
+	return s.Scopes
+}
+
 // endpoints is the part of the issuer's metadata that signing in needs.
 type endpoints struct {
 	Authorization string   `json:"authorization_endpoint"`
@@ -82,10 +89,7 @@ func (s *Server) SignInAddress(ctx context.Context, a Attempt) (string, error) {
 	if err != nil || i.at.Authorization == "" {
 		return "", offline("The issuer %s has no address at which people can sign in.", i.config.Issuer)
 	}
-	scopes := i.config.SignIn.Scopes
-	if len(scopes) == 0 {
-		scopes = []string{oidc.ScopeOpenID, "profile", "email"}
-	}
+	scopes := i.config.SignIn.scopes()
 	sum := sha256.Sum256([]byte(a.Verifier))
 	q := to.Query()
 	for name, value := range map[string]string{

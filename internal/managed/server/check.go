@@ -314,7 +314,14 @@ func (s *Server) checkIssuer(ctx context.Context) Finding {
 	if err != nil {
 		return failed("correct oidc.issuer", "%v", err)
 	}
-	resp, err := http.DefaultClient.Do(req)
+	web, err := s.Config.issuerClient()
+	if err != nil {
+		return failed("correct oidc.ca", "%v", err)
+	}
+	resp, err := web.Do(req)
+	if errors.As(err, new(*tls.CertificateVerificationError)) {
+		return failed("if the issuer's certificate is from a private CA, name that CA's certificate in oidc.ca", "%v", err)
+	}
 	if err != nil {
 		return failed("users cannot sign in with this issuer until it responds", "%v", err)
 	}

@@ -45,6 +45,8 @@ type Config struct {
 		Issuer      string `json:"issuer"`
 		Audience    string `json:"audience"`
 		GroupsClaim string `json:"groupsClaim"`
+		CA          string `json:"ca"`          // file, PEM
+		CLIClientID string `json:"cliClientId"` // of synod login, if it cannot use ClientID
 		// The following let browsers sign in at the issuer.
 		ClientID         string   `json:"clientId"`
 		ClientSecretFile string   `json:"clientSecretFile"`

@@ -198,9 +198,13 @@ func (s *Server) open(ctx context.Context, r *running) (*tls.Config, error) {
 		}
 		signIn.Secret = strings.TrimSpace(string(secret))
 	}
+	toIssuer, err := s.Config.issuerClient()
+	if err != nil {
+		return nil, err
+	}
 	auth, err := azure.NewAuth(azure.AuthConfig{
-		SignIn: signIn,
-		Token:  r.token, Issuer: s.Config.OIDC.Issuer, Audience: s.Config.OIDC.Audience, GroupsClaim: s.Config.OIDC.GroupsClaim, Now: time.Now,
+		SignIn: signIn, CLIClientID: s.Config.OIDC.CLIClientID, Client: toIssuer,
+		Token: r.token, Issuer: s.Config.OIDC.Issuer, Audience: s.Config.OIDC.Audience, GroupsClaim: s.Config.OIDC.GroupsClaim, Now: time.Now,
 		Serves: func(host string) bool { return credentials.ServesHost(config, host) },
 	})
 	if err != nil {
