@@ -170,3 +170,17 @@ func TestProxyOfTheEnvironment(t *testing.T) {
 		t.Errorf("got %q for other programs, want HTTPS_PROXY and NO_PROXY", got)
 	}
 }
+
+func TestNamesBelowLocalhostAreThisMachine(t *testing.T) {
+	_, port, _ := net.SplitHostPort(serve(t, nil, func(net.Conn) {}))
+	for _, host := range []string{"bank.localhost", "readers.bank.Networks.LOCALHOST."} {
+		conn, err := Dialer{}.DialContext(t.Context(), "tcp", net.JoinHostPort(host, port))
+		testkit.NoError(t, err)
+		testkit.NoError(t, conn.Close())
+	}
+	for _, other := range []string{"notlocalhost:443", "localhost.example:443"} {
+		if got := withoutSubdomain(other); got != other {
+			t.Errorf("got %s, want %s", got, other)
+		}
+	}
+}

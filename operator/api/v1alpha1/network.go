@@ -282,6 +282,12 @@ type ServiceSpec struct {
 	// +kubebuilder:validation:Maximum=480
 	// +optional
 	MinReadySeconds int32 `json:"minReadySeconds,omitempty"`
+	// Host is the name by which clients call the network at port 443 of a gateway that passes TLS through.
+	// It becomes the network's endpoint once all nodes have it in their certificates.
+	// +kubebuilder:validation:MaxLength=253
+	// +kubebuilder:validation:Pattern=`^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$`
+	// +optional
+	Host string `json:"host,omitempty"`
 	// Names are further names and addresses in the certificates, such as that of a load balancer.
 	// +kubebuilder:validation:MaxItems=20
 	// +optional

@@ -1435,6 +1435,13 @@ spec:
                     additionalProperties:
                       type: string
                     type: object
+                  host:
+                    description: |-
+                      Host is the name by which clients call the network at port 443 of a gateway that passes TLS through.
+                      It becomes the network's endpoint once all nodes have it in their certificates.
+                    maxLength: 253
+                    pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                    type: string
                   loadBalancerClass:
                     type: string
                   loadBalancerSourceRanges:

@@ -35,6 +35,9 @@ func names(k key, clusterDomain string, resource *v1alpha1.Network, balancer str
 // outsideNames returns those names that can change during a network's life.
 func outsideNames(resource *v1alpha1.Network, balancer string) []string {
 	all := slices.Clone(resource.Spec.Service.Names)
+	if resource.Spec.Service.Host != "" {
+		all = append(all, resource.Spec.Service.Host)
+	}
 	if balancer != "" {
 		all = append(all, balancer)
 	}

@@ -84,7 +84,13 @@ func (e *serviceEndpoint) Address() string {
 }
 
 // NamedAddress implements endpoint.Endpoint.
-func (e *serviceEndpoint) NamedAddress() string { return "" }
+func (e *serviceEndpoint) NamedAddress() string {
+	resource, err := e.d.resource(e.ctx, e.k)
+	if err != nil || resource == nil || resource.Spec.Service.Host == "" {
+		return ""
+	}
+	return hostPort(resource.Spec.Service.Host, portService)
+}
 
 // Route implements endpoint.Endpoint.
 func (e *serviceEndpoint) Route(addresses ...string) {

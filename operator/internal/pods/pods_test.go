@@ -975,3 +975,30 @@ func TestFurthestNeedsLedgers(t *testing.T) {
 		})
 	}
 }
+
+func TestHostIsCertifiedAndAdvertised(t *testing.T) {
+	b := newBench(t)
+	b.start(spec(driver.KindJoin))
+	e, err := b.Endpoints().Open(t.Context(), "money/bank", "", func() {})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got := e.NamedAddress(); got != "" {
+		t.Errorf("without a host: got %s, want no name", got)
+	}
+	n := bank()
+	if err := b.o.Client.Get(t.Context(), client.ObjectKeyFromObject(n), n); err != nil {
+		t.Fatal(err)
+	}
+	n.Spec.Service.Host = "bank.networks.example"
+	if err := b.o.Client.Update(t.Context(), n); err != nil {
+		t.Fatal(err)
+	}
+	if got := e.NamedAddress(); got != "bank.networks.example:443" {
+		t.Errorf("got %s, want bank.networks.example:443", got)
+	}
+	hosts, err := b.Hosts(t.Context(), "money/bank")
+	if err != nil || !slices.Equal(hosts, []string{"bank.networks.example"}) {
+		t.Errorf("nodes must have %v (%v), want the host", hosts, err)
+	}
+}

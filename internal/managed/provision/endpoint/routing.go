@@ -52,7 +52,7 @@ func (r *Routing) Update(ctx context.Context, o *plan.Observed) {
 	r.route(o)
 	follow(r.voters, o)
 	status := &r.Network.Status
-	advertise(r.voters, o.ServesHost(), &status.AppURI, &status.PortURI) // it may have got a load balancer or a name
+	advertise(r.voters, o.ServesHost() && isObserved(r.voters, o), &status.AppURI, &status.PortURI) // it may have got a load balancer or a name
 	if r.serving != o.Service.Certificate && o.Service.Primary != "" && r.voters.Serves(ctx, o.Service.Certificate, o.Now) {
 		r.serving = o.Service.Certificate
 	}
@@ -67,6 +67,12 @@ func follow(router Router, o *plan.Observed) {
 	if ok && o.ServesHost() {
 		e.moveTo(o.Host.Name)
 	}
+}
+
+// isObserved reports whether o was checked for the router's name. On Kubernetes, the name can change at any time.
+func isObserved(router Router, o *plan.Observed) bool {
+	host, _, _ := strings.Cut(router.NamedAddress(), ":")
+	return slices.Contains(o.Host.Chosen, host)
 }
 
 // advertise sets the address for clients. That is the router's name if the nodes' certificates have it, and
