@@ -98,7 +98,7 @@ func TestNetworksShareThePortOfNginx(t *testing.T) {
 	}
 	await := func(want string, args ...string) {
 		t.Helper()
-		server.Await(t, func() error {
+		testkit.Retry(t, 2*patience, func() error {
 			out, _ := run.TryCombined(t, synod, args...)
 			if !strings.Contains(out, want) {
 				return fmt.Errorf("got %s, want %q", out, want)
@@ -124,27 +124,43 @@ func TestNetworksShareThePortOfNginx(t *testing.T) {
 	expectEntry(named)
 	expectEntry(earlier)
 
-	// A member recovers it after a power cut.
-	nodes := nodesOf("Bank")
-	server.Stop()
-	for _, node := range nodes {
-		if node.PID > 0 {
-			testkit.NoError(t, syscall.Kill(node.PID, syscall.SIGKILL))
+	cutPower := func() {
+		t.Helper()
+		nodes := nodesOf("Bank")
+		server.Stop()
+		for _, node := range nodes {
+			if node.PID > 0 {
+				testkit.NoError(t, syscall.Kill(node.PID, syscall.SIGKILL))
+			}
 		}
+		server = start("domain")
 	}
-	server = start("domain")
+
+	// A member recovers it after a power cut.
+	cutPower()
 	await("RecoveryVote", "network", "health", "Bank")
 	run.Run(t, synod, "recovery", "approve", "--as", "Bank/member0", "--url", named, "--service-cert", "Bank/service_cert.pem")
 	run.Run(t, synod, "network", "wait", "Bank", "--healthy")
 	expectEntry(named)
 	expectEntry(earlier)
 
+	// So does the member's keeper.
+	trusted := []string{"--url", named, "--policy", "Bank/trust.json"}
+	setup := []string{"keeper", "setup", "--as", "Bank/member0", "--dir", "keeper", "--host", "operator", "--wait", "1s", "--interval", "200ms"}
+	run.Run(t, synod, append(setup, trusted...)...)
+	keeper := run.Start(t, os.Interrupt, synod, "keeper", "run", "--dir", "keeper")
+	await("they would open the service", append([]string{"keeper", "status"}, trusted...)...)
+	cutPower()
+	await("the first entry", append([]string{"entry", "list", "--as", "Bank/member0"}, trusted...)...)
+	keeper.Stop()
+	run.Run(t, synod, "network", "wait", "Bank", "--healthy")
+
 	run.Run(t, synod, "network", "update", "Bank", "--readers", "1")
 	_, readers := uris("Bank")
 	if want := "https://readers.bank.networks.example:" + port; readers != want {
 		t.Errorf("the read replicas are at %s, want %s", readers, want)
 	}
-	expectEntry(readers)
+	await("the first entry", "entry", "list", "--as", "Bank/member0", "--url", readers, "--policy", "Bank/trust.json")
 
 	// A browser would send this if nginx's certificate covered the name.
 	request := testkit.Must(http.NewRequestWithContext(t.Context(), http.MethodGet, p.url()+"/node/version", http.NoBody))
@@ -156,14 +172,14 @@ func TestNetworksShareThePortOfNginx(t *testing.T) {
 	}
 
 	// A new network has its name from the start, also if a deleted one had it.
-	status := []string{"status", "--url", named, "--service-cert", "Bank/service_cert.pem"}
+	status := append([]string{"entry", "list", "--as", "Bank/member0"}, trusted...)
 	run.Run(t, synod, "network", "delete", "Bank", "--yes")
 	await("unrecognized name", status...)
 	if out := harness.In(t.TempDir()).WithEnv(run.Env).RunCombined(t, synod, "network", "up", "bank", "--after-reboot", "people"); !strings.Contains(out, named) {
 		t.Errorf("got %s, want the address %s", out, named)
 	}
 	if out, code := run.TryCombined(t, synod, status...); code == 0 {
-		t.Errorf("the certificate of the deleted network is accepted for the new one: %s", out)
+		t.Errorf("the trust file of the deleted network is accepted for the new one: %s", out)
 	}
 	run.Run(t, synod, "network", "delete", "bank", "--yes")
 }

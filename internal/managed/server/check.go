@@ -197,6 +197,13 @@ func (s *Server) checkPorts(ctx context.Context) Finding {
 	if to <= from || to > 1<<16 {
 		return failed("correct endpoint.portsFrom and portsTo in the configuration", "invalid range of ports for networks: %d to %d", from, to-1)
 	}
+	used, err := s.readHosts()
+	if err == nil {
+		_, err = s.sharedPort(cmp.Or(s.Config.PublicURL, "https://"+s.Config.Listen), used)
+	}
+	if err != nil {
+		return failed(hint.Of(err), "%v", err)
+	}
 	tries, free := min(20, to-from), 0
 	for port := from; port < from+tries; port++ {
 		l, err := (&net.ListenConfig{}).Listen(ctx, "tcp", net.JoinHostPort(bind, strconv.Itoa(port)))

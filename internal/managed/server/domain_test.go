@@ -50,6 +50,9 @@ func TestDomainsAreKeptUnlessRefused(t *testing.T) {
 		if err == nil || !strings.Contains(err.Error(), "the domain of its networks") {
 			t.Errorf("%+v: got %v, want a refusal", c, err)
 		}
+		if found := s.checkPorts(t.Context()); c.url != "https://portal.old.example" && found.Result != "failed" {
+			t.Errorf("%+v: the doctor finds %+v, want a failure", c, found)
+		}
 	}
 	r := testkit.Must(start("https://new.example:8400", "new.example"))
 	want := []string{"bank.new.example", "readers.bank.new.example", "bank.old.example", "readers.bank.old.example"}

@@ -109,6 +109,9 @@ func TestAPIServerAcceptsTheExamples(t *testing.T) {
 			t.Fatal(err)
 		}
 		for i, block := range regexp.MustCompile("(?s)```yaml\n(apiVersion.*?)```").FindAllStringSubmatch(string(page), -1) {
+			if strings.HasPrefix(block[1], "apiVersion: gateway.networking.k8s.io/") { // this API server lacks the Gateway API
+				continue
+			}
 			examples[fmt.Sprint(name, ", example ", i+1)] = block[1]
 		}
 	}
