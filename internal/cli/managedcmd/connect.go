@@ -18,17 +18,17 @@ import (
 	"synod/internal/managed/login"
 )
 
-// credentials says whether a connection may have the user's token.
-type credentials bool
+// tokenUse says whether a connection may have the user's token.
+type tokenUse bool
 
 const (
-	withToken credentials = true
+	withToken tokenUse = true
 	// withoutToken is for an address that somebody else may have chosen, such as that of an invitation.
-	withoutToken credentials = false
+	withoutToken tokenUse = false
 )
 
 // connect returns a client of the managed service. All commands get theirs here.
-func (n *control) connect(use credentials) (*armclient.Client, error) {
+func (n *control) connect(use tokenUse) (*armclient.Client, error) {
 	cfg, err := n.connection(use)
 	if err != nil {
 		return nil, err
@@ -37,7 +37,7 @@ func (n *control) connect(use credentials) (*armclient.Client, error) {
 }
 
 // connection decides which address a command calls, which CAs it accepts there, and which token it sends.
-func (n *control) connection(use credentials) (armclient.Config, error) {
+func (n *control) connection(use tokenUse) (armclient.Config, error) {
 	cfg := armclient.Config{URL: n.address(), APIVersion: azure.OwnVersion}
 	cfg.Warn = func(text string) { command.Warn(n.env, "the server says: %.300s", text) }
 	var err error

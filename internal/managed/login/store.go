@@ -21,8 +21,14 @@ import (
 // Store has a user's sessions: for each server one file, which only that user can read.
 type Store struct{ dir string }
 
-// Open returns the store in a user's state directory.
-func Open(d state.Dir) Store { return Store{d.Path("logins")} }
+// Open returns the store beside a user's state directory. People back that directory up and copy it to other
+// machines, so it must have no secret.
+func Open(d state.Dir) Store {
+	if d == "" {
+		return Store{}
+	}
+	return Store{string(d) + "-logins"}
+}
 
 // CheckWritable returns an error if a session could not be saved. People should learn that before they sign in.
 func (st Store) CheckWritable() error {
@@ -49,7 +55,7 @@ func (st Store) Read(server string) (*Session, error) {
 		return nil, ErrNone
 	}
 	file := st.file(server)
-	text, err := os.ReadFile(file) //nolint:gosec // in the user's state directory
+	text, err := os.ReadFile(file) //nolint:gosec // in the user's own directory
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, ErrNone
 	}

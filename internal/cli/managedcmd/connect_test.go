@@ -1,0 +1,74 @@
+//go:build linux && !nonodes
+
+package managedcmd
+
+import (
+	"crypto/x509"
+	"encoding/json"
+	"encoding/pem"
+	"net/http"
+	"os"
+	"path/filepath"
+	"testing"
+
+	"synod/internal/lab/testkit"
+	"synod/internal/managed/armclient"
+	"synod/internal/managed/server"
+)
+
+func TestCommandsReachAServerWithACompanysCertificate(t *testing.T) {
+	pair := quietTLSServer(t, http.NotFound)
+	key := testkit.Must(x509.MarshalPKCS8PrivateKey(pair.TLS.Certificates[0].PrivateKey))
+	var config server.Config
+	config.TLS.Certificate = writeFile(t, certificateOf(pair))
+	config.TLS.Key = writeFile(t, pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: key}))
+	info := startServer(t, config)
+	newPerson(t, map[string]string{"SYNOD_SERVER_DATA": info.Data}).succeeds("list", "")
+
+	elsewhere := newPerson(t, map[string]string{"SYNOD_SERVER": info.URL, "SYNOD_TOKEN": testkit.Must(readToken(info.TokenFile))})
+	elsewhere.fails("list", "pass that CA's certificate with --server-ca")
+	elsewhere.fails("list --server-ca "+writeFile(t, nil), "CA certificate")
+	elsewhere.succeeds("list --server-ca "+config.TLS.Certificate, "")
+}
+
+// The token of a data directory allows everything. It must not go to each server with a certificate that the system trusts.
+func TestWhichCAsAndWhichTokenAConnectionHas(t *testing.T) {
+	const public, other = "https://synod.example", "https://other.example"
+	ownCA := &armclient.Info{URL: public, CA: "ca.pem"}
+	proxied := &armclient.Info{URL: public, CA: "ca.pem", BehindProxy: true}
+	companyCA := &armclient.Info{URL: public}
+	for name, test := range map[string]struct {
+		local             *armclient.Info
+		server, userToken string
+		use               tokenUse
+		wantSystem        bool
+		wantToken         string
+	}{
+		"own server":                       {ownCA, "", "", withToken, false, "local"},
+		"own server, by another name":      {ownCA, other, "", withToken, false, "local"},
+		"own server behind a proxy":        {proxied, "", "", withToken, true, "local"},
+		"own server with tls.certificate":  {companyCA, "https://SYNOD.example:443/", "", withToken, true, "local"},
+		"own server on loopback":           {companyCA, "https://localhost:8400", "", withToken, true, "local"},
+		"beside one with tls.certificate":  {companyCA, other, "", withToken, true, ""},
+		"beside one behind a proxy":        {proxied, other, "", withToken, false, "local"},
+		"beside one, with its own token":   {ownCA, other, "user", withToken, true, "user"},
+		"beside one, for an invitation":    {ownCA, other, "user", withoutToken, true, ""},
+		"on a machine without a server":    {nil, other, "user", withToken, true, "user"},
+		"an invitation of the own server ": {ownCA, public, "user", withoutToken, false, ""},
+	} {
+		p := newPerson(t, map[string]string{"SYNOD_TOKEN": test.userToken})
+		data := p.variables["SYNOD_SERVER_DATA"]
+		if test.local != nil {
+			testkit.NoError(t, os.WriteFile(filepath.Join(data, armclient.InfoFile), testkit.Must(json.Marshal(test.local)), 0o600))
+			testkit.NoError(t, os.WriteFile(filepath.Join(data, "token"), []byte("local\n"), 0o600))
+		}
+		if test.local != nil && test.local.CA != "" {
+			testkit.NoError(t, os.WriteFile(filepath.Join(data, "ca.pem"), []byte("a CA"), 0o600))
+		}
+		cfg, err := (&control{env: p.env(), data: data, url: test.server}).connection(test.use)
+		system := cfg.AlsoSystem || cfg.Authority == nil
+		if err != nil || system != test.wantSystem || cfg.Token != test.wantToken {
+			t.Errorf("%s: got the system's CAs: %v, the token %q, %v", name, system, cfg.Token, err)
+		}
+	}
+}
