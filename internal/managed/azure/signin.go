@@ -50,6 +50,7 @@ type endpoints struct {
 	Exchange      string   `json:"token_endpoint"`
 	UserInfo      string   `json:"userinfo_endpoint"`
 	Methods       []string `json:"token_endpoint_auth_methods_supported"`
+	Prompts       []string `json:"prompt_values_supported"`
 }
 
 // Attempt is one attempt to sign in at the issuer. The browser keeps it, sealed, until it returns.
@@ -58,6 +59,7 @@ type Attempt struct {
 	Nonce    string `json:"n"`
 	Verifier string `json:"v"` // of PKCE
 	Redirect string `json:"r"` // the portal's page to which the issuer sends the browser back
+	Another  bool   `json:"-"` // the person wants another account than the one that the issuer remembers
 }
 
 // IssuerName returns the name of the issuer at which browsers can sign in, or "".
@@ -98,8 +100,21 @@ func (s *Server) SignInAddress(ctx context.Context, a Attempt) (string, error) {
 	} {
 		q.Set(name, value)
 	}
+	if a.Another {
+		q.Set("prompt", promptForAccount(i.config.Issuer, i.at.Prompts))
+	}
 	to.RawQuery = q.Encode()
 	return to.String(), nil
+}
+
+// promptForAccount returns the prompt with which an issuer lets a person change the account. Many issuers ignore
+// or refuse select_account, whereas OpenID Connect obliges them to support login. Google documents only
+// select_account, without listing it in its metadata.
+func promptForAccount(issuer string, supported []string) string {
+	if slices.Contains(supported, "select_account") || issuer == "https://accounts.google.com" {
+		return "select_account"
+	}
+	return "login"
 }
 
 // Returned exchanges the code with which the issuer has sent a browser back. It returns the user and

@@ -70,7 +70,7 @@ func (p *Portal) openRoutes() map[string]handler {
 		"GET " + challengePath:        returns(p.challenge),
 		"POST /portal/v1/invitation":  returns(p.invitation).reads(invitationSecret{}),
 		"GET /portal/v1/ways":         returns(p.ways),
-		"POST /portal/v1/attempts":    returns(p.attempt),
+		"POST /portal/v1/attempts":    returns(p.attempt).withQuery("account"),
 		"GET /portal/v1/audit-record": streams("application/json", p.auditRecord).withQuery("address"),
 
 		"POST /portal/v1/key-codes":       returns(p.makeKeyCode).reads(acceptance{}),

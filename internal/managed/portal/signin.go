@@ -71,6 +71,7 @@ func (p *Portal) attempt(_ http.ResponseWriter, r *http.Request) (*newAttempt, e
 		Attempt: azure.Attempt{State: rand.Text(), Nonce: rand.Text(), Verifier: rand.Text() + rand.Text(), Redirect: p.c.URL + signInPage},
 		Until:   p.c.Now().Add(attemptLife),
 	}
+	a.Another = r.URL.Query().Get("account") == "another"
 	to, err := p.c.ARM.SignInAddress(r.Context(), a.Attempt)
 	if err != nil {
 		return nil, err
