@@ -42,6 +42,7 @@ func TestErrorsHaveHintAndExitCode(t *testing.T) {
 		{synod.Errorf(500, synod.CodeInternalError, "Unable to open service: Previous service identity does not match."), "--previous-identity", ExitRefused},
 		{refusal(synod.CodeVoteAlreadyExists), "", ExitRefused},
 		{&armclient.Error{Status: 404, Code: api.CodeGroupNotFound}, "SYNOD_GROUP", ExitRefused},
+		{&armclient.Error{Status: 403, Details: []armclient.Error{{Target: "email:ann@example.com"}}}, "email:ann@example.com", ExitRefused},
 		{&armclient.Error{Status: 404, Code: azure.CodeNotFound}, "", ExitRefused},
 		{client.ErrNoServiceCertificate, "--service-cert", ExitFailed},
 		{&net.OpError{Op: "dial", Err: context.DeadlineExceeded}, "check that the service runs", ExitUnreachable},

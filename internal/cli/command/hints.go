@@ -7,6 +7,7 @@ import (
 	"errors"
 	"net/http"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -49,6 +50,8 @@ func hintOf(err error) string {
 		return refusedHint(refused)
 	case errors.As(err, &denied) && denied.Code == api.CodeGroupNotFound:
 		return "pass the resource group with -g or SYNOD_GROUP; `synod network list` shows the group of each network"
+	case errors.As(err, &denied) && denied.Status == http.StatusForbidden && len(denied.Details) > 0 && denied.Details[0].Target != "":
+		return "the owner needs your name at the server, which is " + strconv.Quote(denied.Details[0].Target)
 	case errors.As(err, &unanswered):
 		return unansweredHint(unanswered)
 	case errors.As(err, new(*tls.CertificateVerificationError)):

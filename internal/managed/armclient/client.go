@@ -96,6 +96,9 @@ func (e *Error) Error() string {
 	}
 	b.WriteString(": ")
 	b.WriteString(e.Message)
+	if e.Status == http.StatusForbidden {
+		return b.String() // the detail repeats the message for scripts, with resource IDs
+	}
 	for _, d := range e.Details {
 		b.WriteString("; ")
 		b.WriteString(d.Message)

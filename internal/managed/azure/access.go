@@ -3,9 +3,6 @@ package azure
 import (
 	"cmp"
 	"context"
-	"fmt"
-	"net/http"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -26,8 +23,7 @@ func (s *Server) rolesOf(ctx context.Context, p Principal) (roles []model.RoleAs
 }
 
 // Allow returns nil if a principal has a right at a scope. Otherwise it returns an *Error with
-// status 403 that names the principal, its roles and the missing role. action is ARM's name of the
-// request.
+// status 403 that says whom to ask for which role. action is ARM's name of the request.
 func (s *Server) Allow(ctx context.Context, p Principal, right model.Right, action, scope string) error {
 	roles, err := s.rolesOf(ctx, p)
 	if err != nil {
@@ -53,39 +49,6 @@ func (s *Server) Refusals(ctx context.Context, p Principal, scope string) (map[m
 
 func needs(right model.Right) string {
 	return "Needs the role " + strings.Join(rolesWith(right), " or ") + "."
-}
-
-func refusal(p Principal, roles []model.RoleAssignment, right model.Right, action, scope string) error {
-	if model.Holds(roles, right, scope) {
-		return nil
-	}
-	need := rolesWith(right)
-	has := "no role anywhere"
-	if len(roles) > 0 {
-		var list []string
-		for _, r := range roles[:min(len(roles), 10)] {
-			list = append(list, r.Role+" on "+r.Scope)
-		}
-		has = "only " + strings.Join(list, ", ")
-	}
-	help := fmt.Sprintf("An owner can assign it in the portal, under People and access, or with: synod server roles add %s %s --scope %s", shellWord(p.Name), need[0], scope)
-	if t := p.token; t != nil {
-		help = fmt.Sprintf("The token is limited to %s on %s, and to the roles that its owner has now.", t.Role, t.Scope)
-	}
-	return errorf(http.StatusForbidden, CodeAuthorizationFailed, "",
-		"You are signed in as %s, by %s, with %s. The action %s on %s needs the role %s there or above. %s",
-		p.Name, p.Via, has, action, scope, strings.Join(need, " or "), help)
-}
-
-// plainWord matches what a shell takes as it is.
-var plainWord = regexp.MustCompile(`^\w[\w:/#@.+=,%-]*$`)
-
-// shellWord quotes a name for a command that people copy. An issuer has chosen the name.
-func shellWord(name string) string {
-	if plainWord.MatchString(name) {
-		return name
-	}
-	return "'" + strings.ReplaceAll(name, "'", `'\''`) + "'"
 }
 
 // rolesWith returns the roles that have a right, the one with the fewest rights first.

@@ -67,7 +67,7 @@ func (a RoleAssignment) Check() error {
 		return err
 	}
 	if !principalForm.MatchString(a.Principal) {
-		return fmt.Errorf("invalid principal: %.300q. Use oidc:ISSUER#SUBJECT, email:ADDRESS, group:NAME, cert:NAME or key:MEMBER-ID. An error with status 403 shows the name of its caller", a.Principal)
+		return fmt.Errorf("invalid principal: %.300q. Use oidc:ISSUER#SUBJECT, email:ADDRESS, group:NAME, cert:NAME or key:MEMBER-ID. The details of an error with status 403 have the name of its caller", a.Principal)
 	}
 	return nil
 }

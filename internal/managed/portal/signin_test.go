@@ -149,8 +149,8 @@ func TestSignInAtIssuer(t *testing.T) {
 		t.Errorf("got %v, want %#q in it and %q in it", text, `"name":"Ann Smith","via":"Example"`, "#ann-1")
 	}
 	// Without a role the response is the refusal, not an empty list.
-	if text := s.want(http.StatusForbidden, "GET", "/portal/v1/summary", "", "Cookie", cookie); !strings.Contains(text, "needs the role") {
-		t.Errorf("got %v, want %q in it", text, "needs the role")
+	if text := s.want(http.StatusForbidden, "GET", "/portal/v1/summary", "", "Cookie", cookie); !strings.Contains(text, "Ask an owner") {
+		t.Errorf("got %v, want %q in it", text, "Ask an owner")
 	}
 	if err := s.store.AddRole(t.Context(), model.RoleAssignment{Principal: "group:ops", Role: "reader", Scope: "/"}); err != nil {
 		t.Fatal(err)

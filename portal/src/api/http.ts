@@ -91,7 +91,9 @@ function problemOf(r: Response, text: string): Problem {
   try {
     const { error } = JSON.parse(text) as ErrorBody
     if (error) {
-      const more = (error.details ?? [])
+      // The detail of a missing role is for scripts: it repeats the message with resource IDs.
+      const details = error.code === 'AuthorizationFailed' ? [] : (error.details ?? [])
+      const more = details
         .map(d => d.message)
         .filter(Boolean)
         .join(' ')
