@@ -42,10 +42,14 @@ export async function refused(who, name, role) {
 
 // readerIsRefused visits the pages on which others change something.
 export async function readerIsRefused(reader) {
+  for (const [place, text] of [['Proposals', 'not propose or vote'], ['Users and tokens', 'Token issuers'], ['Members', 'members are active']]) {
+    await reader.go(place)
+    await reader.sees(text)
+    const name = /^(New proposal|Invite organisation|Replace key|Add member|Propose removal|Add user)$/
+    assert.equal(await reader.button(name).or(reader.link(name)).count(), 0, place)
+  }
+  await reader.seen('members-of-a-reader')
   for (const [place, buttons] of Object.entries({
-    Proposals: { 'New proposal': 'member' },
-    Members: { 'Invite organisation': 'member', 'Replace key': 'member', 'Add member': 'member', 'Propose removal': 'member' },
-    'Users and tokens': { 'Add user': 'member' },
     Backups: { 'Back up now': 'operator', 'Change the schedule': 'operator' },
     Nodes: { Replace: 'operator' },
     Settings: { 'Pause network': 'operator', 'Delete network': 'owner' },
@@ -55,11 +59,10 @@ export async function readerIsRefused(reader) {
   })) {
     await reader.go(place)
     for (const [name, role] of Object.entries(buttons)) await refused(reader, name, role)
-    if (place === 'Members') await reader.seen('members-of-a-reader')
   }
   reader.expected.push(/status of 403/)
   await reader.go('Activity')
-  await reader.sees(/You are signed in as key:.* with only reader on/)
+  await reader.sees(/Your roles do not allow this. Ask an owner/)
 }
 
 // tokenFollowsRole has a reader create a token, which stops working with the reader's role.

@@ -4,10 +4,10 @@
 import assert from 'node:assert/strict'
 import { execFileSync, spawn } from 'node:child_process'
 import { createHash, generateKeyPairSync, sign } from 'node:crypto'
-import { writeFileSync } from 'node:fs'
+import { readFileSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:http'
 import { join } from 'node:path'
-import { check, launch, look as pictures, open } from './browser.mjs'
+import { check, kept, launch, look as pictures, open } from './browser.mjs'
 
 const [binary, dir] = process.argv.slice(2)
 const look = process.env.SHOTS ? pictures : check
@@ -57,7 +57,9 @@ s.expected.push(new RegExp(`request to ${url}`), /favicon/)
 const { page } = s
 const seen = page.getByRole.bind(page)
 try {
-  await page.goto(`${origin}/portal/`)
+  // The link has a parameter that the issuer uses too, and a fragment that nobody else may learn.
+  const link = `${origin}/portal/networks?state=Open#private`
+  await page.goto(link)
   await seen('button', { name: 'Sign in with Example' }).waitFor()
   await look(s, 'sign-in-issuer')
   await seen('button', { name: 'Sign in with Example' }).click()
@@ -68,9 +70,30 @@ try {
 
   // Ann has no role yet: the page shows the refusal, which names her.
   s.expected.push(/status of 403/)
-  await page.getByText(/You are signed in as oidc:.*ann-1, by Example, with no role anywhere/).waitFor()
-  assert.equal(new URL(page.url()).search, '', 'the code is gone from the address')
+  await page.getByText('Ask an owner of this managed service to give ann@example.com the role reader').first().waitFor()
+  assert.equal(page.url(), link, 'the code is gone from the address, and the link is back')
+  assert.equal(asked.get('prompt'), null)
+  assert.doesNotMatch(await seen('main').innerText(), /ann-1|[0-9a-f]{8}-|Microsoft|Create network/)
   await look(s, 'without-a-role')
+  await page.getByText('Details to send to an owner').click()
+  await page.getByText(/Account: oidc:.*#ann-1/).waitFor()
+  await look(s, 'without-a-role-details')
+
+  s.expected.push(/status of 401/) // a read that is under way can arrive after the session has ended
+  await seen('button', { name: /^Signed in as/ }).click()
+  await seen('menuitem', { name: 'Switch account' }).waitFor()
+  await kept(s, 'switch-account')
+  await seen('menuitem', { name: 'Switch account' }).click()
+  await seen('link', { name: 'Decline' }).click()
+  assert.equal(asked.get('prompt'), 'login')
+  await seen('button', { name: 'Use another account' }).click()
+  await seen('link', { name: 'Continue as Ann' }).click()
+  assert.equal(asked.get('prompt'), 'login')
+  await page.getByText('You have no role yet').first().waitFor()
+  assert.equal(page.url(), link)
+  const told = s.requests.filter(r => /private/.test(r.url().split('#')[0] + r.postData() + r.headers().referer))
+  assert.deepEqual(told.map(r => r.url()), [])
+
   execFileSync(binary, ['server', 'roles', 'add', 'email:ann@example.com', 'owner', '--data', data])
   await page.goto(`${origin}/portal/networks`)
   await seen('heading', { name: 'No networks' }).waitFor()
@@ -78,9 +101,20 @@ try {
   await page.goto(`${origin}/portal/settings`)
   await page.getByText('this browser', { exact: true }).waitFor()
   await look(s, 'settings')
-  s.expected.push(/status of 401/) // a read that is under way can arrive after the session has ended
   await seen('button', { name: 'Sign out' }).click()
   await seen('heading', { name: 'Sign in', exact: true }).waitFor()
+
+  // Only a page of this portal is a place to return to.
+  await page.evaluate(issuer => sessionStorage.setItem('opened', `${issuer}/portal/`), url)
+  await page.goto(`${origin}/portal/sign-in?state=s&error=access_denied`)
+  await page.getByText('You did not sign in').waitFor()
+  assert.equal(page.url(), `${origin}/portal/`)
+
+  await page.goto(link)
+  await page.getByLabel('Bearer token').fill(readFileSync(join(data, 'token'), 'utf8'))
+  await seen('button', { name: 'Sign in', exact: true }).click()
+  await seen('heading', { name: 'No networks' }).waitFor()
+  assert.equal(page.url(), link)
   assert.deepEqual(s.faults(), [])
 } catch (e) {
   console.error(`at ${page.url()}\n${s.faults().join('\n')}\n${(await page.locator('main').allInnerTexts().catch(() => [])).join('\n')}`)

@@ -12,6 +12,7 @@ import { Boundary } from './app/boundary'
 import { lazyPage } from './app/lazy'
 import { keepPresses } from './app/presses'
 import { Shell } from './app/shell'
+import { allowTranslation } from './app/translation'
 import { watchTabs } from './crypto/unlocked'
 import { SignIn } from './screens/access/sign_in'
 import { Loading, ProblemView, Title } from './ui/ui'
@@ -34,6 +35,7 @@ const VerifyService = lazyPage(() => import('./screens/verify/service'), 'Verify
 
 const open = ['/verify', '/verify/ledger', '/verify/evidence', '/verify/service', '/keys', '/settings'] // without a session
 
+allowTranslation()
 applyAppearance()
 keepPresses()
 watchTabs()

@@ -2,6 +2,7 @@
 import { StrictMode, useState } from 'react'
 import { createRoot } from 'react-dom/client'
 import './styles.css'
+import { allowTranslation } from './app/translation'
 import { VerifyReceipt } from './screens/verify/receipt'
 import { VerifyLedger } from './screens/verify/ledger_files'
 import { VerifyEvidence } from './screens/verify/evidence'
@@ -12,6 +13,7 @@ import { setSource } from './verify/verifier'
 
 const embedded = (id: string) => document.getElementById(id)!.textContent!
 
+allowTranslation()
 setSource({
   worker: () => new Worker(URL.createObjectURL(new Blob([embedded('worker')], { type: 'text/javascript' }))),
   wasm: async () => {

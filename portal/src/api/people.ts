@@ -80,12 +80,28 @@ export type Ways = schema.Ways
 export const ways = () => get<Ways>(`${v1}/ways`)
 
 const ATTEMPT = 'attempt' // in this tab only: a link with somebody else's code finds none
+const OPENED = 'opened' // the link waits in this tab too, so neither the server nor the issuer learns or chooses it
 
-// leaveForIssuer goes to the issuer's page, which returns to /sign-in.
-export async function leaveForIssuer(): Promise<void> {
-  const { body } = await request<schema.NewAttempt>('POST', `${v1}/attempts`)
+// RETURN_PAGE is the page to which the issuer sends browsers back.
+export const RETURN_PAGE = '/portal/sign-in'
+
+// issuerIsHere reports whether the issuer would return to this origin, where the attempt waits.
+export const issuerIsHere = (w?: Ways) => !!w?.issuer && new URL(w.portal!).origin === location.origin
+
+// leaveForIssuer goes to the issuer's page. With another, the issuer asks for an account even if it remembers one.
+export async function leaveForIssuer(another = false): Promise<void> {
+  const { body } = await request<schema.NewAttempt>('POST', `${v1}/attempts${another ? '?account=another' : ''}`)
   sessionStorage.setItem(ATTEMPT, body.attempt)
+  sessionStorage.setItem(OPENED, location.href)
   location.assign(body.address)
+}
+
+// takeOpenedLink returns the address at which this tab left for the issuer. It is always a page of this portal.
+export function takeOpenedLink(): string {
+  const opened = sessionStorage.getItem(OPENED) ?? ''
+  sessionStorage.removeItem(OPENED)
+  const home = `${location.origin}/portal/`
+  return opened.startsWith(home) ? opened : home
 }
 
 async function open(how: schema.Credentials): Promise<void> {

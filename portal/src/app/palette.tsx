@@ -55,9 +55,9 @@ export function Palette({
     )
   }
   if (signedIn) {
+    items.push(to('Networks', 'all', '/networks'))
+    if (data && !data.refused.write) items.push(to('Create a network', 'action', '/networks/new'))
     items.push(
-      to('Networks', 'all', '/networks'),
-      to('Create a network', 'action', '/networks/new'),
       to('Alerts', 'notifications', '/alerts'),
       to('People and access', 'roles, access tokens', '/people'),
       to('Activity', 'audit log', '/activity'),

@@ -2,7 +2,7 @@
 import { useQuery } from '@tanstack/react-query'
 import { useEffect, useState } from 'react'
 import { Link, useLocation } from 'wouter'
-import { nameOf } from '../api/people'
+import { issuerIsHere, nameOf, ways } from '../api/people'
 import * as api from '../api/portal'
 import { useVirtual } from '../network/virtual'
 import { plain } from '../ui/format'
@@ -10,7 +10,7 @@ import { Icon, Logo } from '../ui/icons'
 import { Menu } from '../ui/menu'
 import { useOpenVotes } from './open_votes'
 import { addressOf, locate, places, sectionsOf, type Place, type Section } from './places'
-import { signOut } from './sign_out'
+import { signOut, switchAccount } from './sign_out'
 import { TaskCount } from './tabs'
 import { isUrgent, tasksAt } from './tasks'
 
@@ -38,7 +38,7 @@ export function Rail({
     <div className={`rail ${open ? 'open' : ''}`}>
       <div className="top">
         <div className="brand-row">
-          <Link href="/" className="brand">
+          <Link href="/" className="brand" translate="no">
             <Logo />
             Synod
           </Link>
@@ -74,6 +74,9 @@ export function Rail({
 function Account({ signedIn, elsewhere, doc }: { signedIn: boolean; elsewhere: Place[]; doc?: string }) {
   const session = useQuery({ queryKey: ['session'], queryFn: api.session, enabled: false }).data // from the page's cache: this sends no request
   const [error, setError] = useState<Error>()
+  const hasAccount = signedIn && !!session?.who?.startsWith('oidc:')
+  const offered = useQuery({ queryKey: ['ways'], queryFn: ways, enabled: hasAccount, meta: { aside: true } }).data
+  const maySwitch = hasAccount && issuerIsHere(offered)
   return (
     <div className="foot">
       {error && (
@@ -88,13 +91,16 @@ function Account({ signedIn, elsewhere, doc }: { signedIn: boolean; elsewhere: P
             { at: '/settings', name: 'Preferences', icon: 'preferences' },
             { at: `/docs${doc ? `/${doc}` : ''}`, name: 'Documentation', icon: 'docs' },
           ],
+          maySwitch
+            ? [{ name: 'Switch account', icon: 'people', act: () => void switchAccount().catch(setError) }]
+            : [],
           signedIn ? [{ name: 'Sign out', icon: 'signOut', act: () => void signOut().catch(setError) }] : [],
         ]}
       >
         <Icon name="people" />
         <span className="name">
           {session?.who && <span className="sr">Signed in as </span>}
-          <b className="clip" title={session?.who}>
+          <b className="clip" title={session?.who} translate={session?.who ? 'no' : 'yes'}>
             {session?.who ? plain(session.name || nameOf(session.who)) : 'More'}
           </b>
           <span className="small muted clip" title={session?.version}>
@@ -114,7 +120,9 @@ function Switch({ network, pick }: { network: string; pick: () => void }) {
     <button type="button" className="switch" onClick={pick} aria-haspopup="dialog">
       <span className="name">
         <span className="sr">Switch network. This is </span>
-        <b className="clip">{network}</b>
+        <b className="clip" translate="no">
+          {network}
+        </b>
         {virtual && (
           <span
             className="small muted clip"

@@ -14,6 +14,7 @@ import { useMembers } from '../network/members'
 import { certificateTime } from '../signing/clock'
 import { SignDialog } from '../signing/dialog'
 import { toSign } from '../signing/message'
+import { VoterButton } from '../network/voter'
 
 export type Caller = ReturnType<typeof useCaller>
 
@@ -92,9 +93,9 @@ function UserState({ n, user, forget }: { n: api.Network; user: Held; forget: ()
         <Notice tone="info">
           <p>Members have not added {name} as a user yet.</p>
           <div className="row">
-            <Button disabled={!earlier.value} onPress={() => setDialog('propose')}>
+            <VoterButton disabled={!earlier.value} onPress={() => setDialog('propose')}>
               Propose this user
-            </Button>
+            </VoterButton>
           </div>
           {earlier.error !== undefined && <ProblemView error={earlier.error} />}
         </Notice>

@@ -10,7 +10,7 @@ import { expiryOf } from '../expiry'
 import { isLedger } from '../network/kind'
 import { certificateTime } from '../signing/clock'
 import { FormDialog } from '../ui/form'
-import { Button, Notice, dateTime, plain } from '../ui/ui'
+import { Button, Name, Notice, dateTime, plain } from '../ui/ui'
 import { useCaller } from './caller'
 
 // renewed keeps the key, so its file stays useful. The ID is the certificate's digest, and so changes.
@@ -52,7 +52,7 @@ export function Renewals({ n }: { n: Network }) {
               tone="attention"
               actions={<Button onPress={() => setRenewing(key)}>Renew</Button>}
             >
-              The certificate with which {plain(key.label)} calls this {ledger ? 'ledger' : 'application'}{' '}
+              The certificate with which <Name>{key.label}</Name> calls this {ledger ? 'ledger' : 'application'}{' '}
               {expiry === 'expired' ? 'expired' : 'expires'} on {dateTime(end!, 'date')}.
             </Notice>
           )

@@ -37,7 +37,7 @@ export function Changed({ facts, title, effects, decided }: ChangedProps) {
   const changes = (
     <>
       {values.length > 0 && (
-        <dl className="changes">
+        <dl className="changes" translate="no">
           {values.map((f, i) => (
             <div key={i}>
               <dt>{plain(f.what)}</dt>
@@ -300,7 +300,7 @@ function Items({
     ))
   if (!items.length) return null
   return (
-    <div className="items stack">
+    <div className="items stack" translate="no">
       {short.length > 0 && (
         <Facts rows={short.map(item => [label(item.name), plain(whole ? item.value : withoutHashes(item))])} />
       )}

@@ -6,7 +6,7 @@ import type { Held } from '../crypto/keys'
 import type { PasskeyCopy } from '../crypto/lock'
 import { whyNoPasskeys } from '../crypto/passkey'
 import { FormDialog } from '../ui/form'
-import { Button, Dialog, Field, Icon, Notice, dateTime, download, plain } from '../ui/ui'
+import { Button, Dialog, Field, Icon, Name, Notice, dateTime, download, plain } from '../ui/ui'
 import { addPasskey, changePassphrase, removePasskey, saveKeyFile, type Proof } from './keyring'
 import { NewPassphrase, notChosen, passphraseMissing } from './new_passphrase'
 import { LockOldKey } from './offer'
@@ -47,11 +47,17 @@ export function ManageKey({ held, onClose }: Props) {
                 <li key={hex(p.id)}>
                   <Icon name="keys" />
                   <div className="body">
-                    <b>{plain(p.name)}</b>
+                    <b>
+                      <Name>{p.name}</Name>
+                    </b>
                     <div className="small muted">Added {dateTime(p.addedAt)}</div>
                   </div>
                   <Button onPress={() => setTask(p)}>
-                    Remove<span className="sr"> {plain(p.name)}</span>
+                    Remove
+                    <span className="sr">
+                      {' '}
+                      <Name>{p.name}</Name>
+                    </span>
                   </Button>
                 </li>
               ))}

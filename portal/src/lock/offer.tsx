@@ -4,7 +4,7 @@ import { Link } from 'wouter'
 import type { Held } from '../crypto/keys'
 import { useMembers } from '../network/members'
 import { ImportKey } from '../signing/make_key'
-import { Button, Dialog, Notice, plain } from '../ui/ui'
+import { Button, Dialog, Name, Notice, plain } from '../ui/ui'
 
 export function LockOffers({ keys, network }: { keys: Held[]; network?: string }) {
   const [locking, setLocking] = useState<Held>()
@@ -18,7 +18,7 @@ export function LockOffers({ keys, network }: { keys: Held[]; network?: string }
             tone="attention"
             actions={<Button onPress={() => setLocking(key)}>Lock this key</Button>}
           >
-            The key of {plain(key.label)} has no lock. Whoever has this computer can sign with it.
+            The key of <Name>{key.label}</Name> has no lock. Whoever has this computer can sign with it.
           </Notice>
         ))}
       {locking && <LockOldKey held={locking} network={network} onClose={() => setLocking(undefined)} />}

@@ -3,7 +3,7 @@ import { useRef, useState, useSyncExternalStore, type ReactNode, type SyntheticE
 import type { Held } from '../crypto/keys'
 import { UNLOCKED_MINUTES, askToUnlock, isLocked, lockIdOf, onLockChange, type Prompt } from '../crypto/unlocked'
 import { useBrowserKeys } from '../network/members'
-import { Button, Dialog, Field, Notice, plain } from '../ui/ui'
+import { Button, Dialog, Field, Name, Notice, plain } from '../ui/ui'
 import { unlock, type Proof } from './keyring'
 
 export function useLocked(key?: Held): boolean {
@@ -82,7 +82,10 @@ export function WaitsForKey({ held, children }: { held: Held; children: ReactNod
   return (
     <Notice tone="info">
       <p>
-        <b>The key of {plain(held.label)} is locked.</b> {children}
+        <b>
+          The key of <Name>{held.label}</Name> is locked.
+        </b>{' '}
+        {children}
       </p>
       <UnlockForm key={held.memberId} held={held} />
     </Notice>

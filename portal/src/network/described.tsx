@@ -66,20 +66,23 @@ export function ActionHeading({ network, action, names }: Named & { action: Acti
   if (known)
     return (
       <span>
-        <b>{sentence}</b> {sentence !== sentenceOf(action) && <Mark kind="reported" text="the name for the ID below" />}
+        <b translate="no">{sentence}</b>{' '}
+        {sentence !== sentenceOf(action) && <Mark kind="reported" text="the name for the ID below" />}
       </span>
     )
-  if (isLoading) return <b>{plain(action.name)}</b>
+  if (isLoading) return <b translate="no">{plain(action.name)}</b>
   if (!description)
     return (
       <>
-        <b className="error">{sentence}</b>
+        <b className="error" translate="no">
+          {sentence}
+        </b>
         <p className="muted">The portal does not know this action. The constitution decides what it does.</p>
       </>
     )
   return (
     <span className="described">
-      <b>{sentence}</b> <DescribedMark />
+      <b translate="no">{sentence}</b> <DescribedMark />
     </span>
   )
 }

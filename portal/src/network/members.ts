@@ -10,11 +10,12 @@ import { isOperator } from '../operator'
 
 // useMembers returns the members of a network, and those keys of this browser that are theirs. Both lists are empty
 // until loaded is set, which says nothing about them.
-export function useMembers(network: string) {
+export function useMembers(network: string, enabled = true) {
   const m = useQuery({
     queryKey: ['network', network.toLowerCase(), 'members'],
     queryFn: () => api.members(network),
     refetchInterval: 5000,
+    enabled,
   })
   const keys = useKeysQuery()
   const held = (keys.data ?? []).filter(key => m.data?.some(x => x.memberId === key.memberId))

@@ -11,7 +11,10 @@ export interface PageProps {
 export function Crumb({ n }: { n: Network }) {
   return (
     <>
-      <Link href="/networks">Networks</Link> / <Link href={`/networks/${n.name}`}>{n.name}</Link>
+      <Link href="/networks">Networks</Link> /{' '}
+      <Link href={`/networks/${n.name}`} translate="no">
+        {n.name}
+      </Link>
     </>
   )
 }

@@ -54,7 +54,12 @@ export function RecentIncidents({ n }: { n: api.Network }) {
           </EmptyState>
         }
         columns={[
-          { kind: 'name', name: 'What', value: i => `Lost ${i.nodes.map(s => `node ${s.ordinal}`).join(' and ')}` },
+          {
+            kind: 'name',
+            name: 'What',
+            words: true,
+            value: i => `Lost ${i.nodes.map(s => `node ${s.ordinal}`).join(' and ')}`,
+          },
           { kind: 'time', name: 'Began', value: i => i.beganAt },
           {
             kind: 'text',

@@ -8,7 +8,7 @@ import type { Action } from '../intents'
 import { claimed, recognise, replacesKeys, type Replacement, type Service } from '../replacement'
 import { CodeToHear } from '../trust/check_code'
 import { direct, isOpen, readJSON, relayed, type Reader } from '../trust/node'
-import { Mark, Notice } from '../ui/ui'
+import { Mark, Name, Notice } from '../ui/ui'
 import { useRefused } from './rights'
 
 async function serviceAt(read: Reader): Promise<Service> {
@@ -70,7 +70,11 @@ export function ReplacementNotice({ network, actions }: { network: string; actio
   return (
     <section className="stack" aria-label="Keys to compare">
       <p className="prose">
-        Whoever holds the new key will vote as <b>{data.found.name}</b>, with the same name, data and recovery role.{' '}
+        Whoever holds the new key will vote as{' '}
+        <b>
+          <Name>{data.found.name}</Name>
+        </b>
+        , with the same name, data and recovery role.{' '}
         {data.reported && <Mark kind="reported" text="no node has confirmed the present members" />} Compare this check
         code with them first.
       </p>

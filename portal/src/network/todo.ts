@@ -36,13 +36,18 @@ const steps = new Map([
 ])
 
 // linesOf returns the lines of the to-do list: all votes and new rules, and the tasks of the keys in this browser.
-export function linesOf(network: string, all: Tasks, keys: Key[]): (Attention & { proposal?: string })[] {
+export function linesOf(
+  network: string,
+  all: Tasks,
+  keys: Key[],
+  mayVote = true,
+): (Attention & { proposal?: string })[] {
   const at = `/networks/${network}`
   return all.tasks.flatMap(t => {
     const line = { tone: 'attention' as const, kind: t.kind }
     if (t.proposalId && t.votes && t.kind !== 'recovery') {
       const text = plain(`. ${tallyLines(t.votes).join('. ')}.`)
-      const action = asksForVote(t, all, keys) ? 'Review and vote' : 'See the votes'
+      const action = mayVote && asksForVote(t, all, keys) ? 'Review and vote' : 'See the votes'
       return [{ ...line, text, action, proposal: t.proposalId, to: `${at}/proposals/${t.proposalId}` }]
     }
     if (t.kind === 'rules')

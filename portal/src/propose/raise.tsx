@@ -8,8 +8,9 @@ import { propose } from '../intents'
 import { SignDialog } from '../signing/dialog'
 import { toSign } from '../signing/message'
 import { useDerived } from '../ui/derived'
-import { Button, Notice, ProblemView } from '../ui/ui'
+import { Notice, ProblemView } from '../ui/ui'
 import { confirmRaise, raiseThreshold } from './member_change'
+import { VoterButton } from '../network/voter'
 
 export function useRaise(n: api.Network) {
   const [signing, setSigning] = useState(0) // the threshold, kept: the server reports the holders
@@ -19,11 +20,7 @@ export function useRaise(n: api.Network) {
   const fit = q.data?.fit && q.data.fit < q.data.now.participants ? q.data.fit : 0
   const present = useDerived(async () => (signing ? confirmRaise(n.name, signing) : undefined), [n.name, signing])
   const title = `Propose to require ${signing || fit} shares`
-  const button = fit > 0 && (
-    <Button why={n.refused?.govern} onPress={() => setSigning(fit)}>
-      {title}
-    </Button>
-  )
+  const button = fit > 0 && <VoterButton onPress={() => setSigning(fit)}>{title}</VoterButton>
   const dialog = (
     <SignDialog
       network={n.name}

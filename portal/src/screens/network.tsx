@@ -11,7 +11,7 @@ import type { PageProps } from '../network/page'
 import { outage } from '../network/state'
 import { Activation } from '../signing/activation'
 import { NewKey } from '../trust/new_key'
-import { Loading, ProblemView, Title } from '../ui/ui'
+import { Loading, Name, ProblemView, Title } from '../ui/ui'
 import { Overview } from './overview/overview'
 import { useTrust } from '../network/trust'
 import { IdentityChanged } from '../trust/identity_changed'
@@ -67,14 +67,18 @@ export function NetworkPages({ name }: { name: string }) {
     const gone = q.error instanceof Problem && q.error.status === 404
     return gone ? (
       <>
-        <Title crumb={<Link href="/networks">Networks</Link>}>{name}</Title>
+        <Title crumb={<Link href="/networks">Networks</Link>}>
+          <Name>{name}</Name>
+        </Title>
         <p>
           No network has this name. If it was deleted, <Link href="/activity">Activity</Link> shows by whom.
         </p>
       </>
     ) : (
       <>
-        <Title>{name}</Title>
+        <Title>
+          <Name>{name}</Name>
+        </Title>
         <ProblemView error={q.error} retry={() => void q.refetch()} />
       </>
     )
@@ -96,7 +100,9 @@ export function NetworkPages({ name }: { name: string }) {
         <Switch>
           {blocked && (
             <Route>
-              <Title crumb={<Link href="/networks">Networks</Link>}>{n.name}</Title>
+              <Title crumb={<Link href="/networks">Networks</Link>}>
+                <Name>{n.name}</Name>
+              </Title>
               {outage(n) && <p>The managed service reports that this network is down.</p>}
               <p className="prose">
                 This page verifies or signs for the service, so it waits until the new identity is proven. You can read
@@ -171,7 +177,9 @@ export function NetworkPages({ name }: { name: string }) {
           <Route>
             <Title>Page not found</Title>
             <p>
-              <Link href={`/networks/${n.name}`}>Back to {n.name}</Link>
+              <Link href={`/networks/${n.name}`}>
+                Back to <Name>{n.name}</Name>
+              </Link>
             </p>
           </Route>
         </Switch>

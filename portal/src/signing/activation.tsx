@@ -9,7 +9,7 @@ import type { PageProps } from '../network/page'
 import { RaiseOffer } from '../propose/raise'
 import { ComparisonView, Refusal } from '../trust/comparison'
 import { useDerived } from '../ui/derived'
-import { Button, Notice, plain } from '../ui/ui'
+import { Button, Name, Notice, plain } from '../ui/ui'
 import { activateKey, consentFor, endConsent } from './activate'
 import { keepAnchor } from './message'
 
@@ -49,14 +49,23 @@ function OfMember({ n, id, last }: { n: PageProps['n']; id: string; last: boolea
   if (error && status !== 'Active')
     return (
       <Notice tone="failed" actions={<Button onPress={() => mutate(key)}>Try again</Button>}>
-        <p>{name} cannot join.</p>
+        <p>
+          <Name>{name}</Name> cannot join.
+        </p>
         <Refusal error={error} />
       </Notice>
     )
-  if (isPending) return <Notice tone="info">{name} is joining with the key in this browser…</Notice>
+  if (isPending)
+    return (
+      <Notice tone="info">
+        <Name>{name}</Name> is joining with the key in this browser…
+      </Notice>
+    )
   return doneAt ? (
     <>
-      <Notice tone="healthy">{name} is active.</Notice>
+      <Notice tone="healthy">
+        <Name>{name}</Name> is active.
+      </Notice>
       {last && data && (
         <Notice tone={data.warnings.length ? 'attention' : 'info'}>
           <ComparisonView c={data} joined />

@@ -70,7 +70,7 @@ export function useReason(bare: ToSign | undefined, start?: Reason) {
 // Quoted sets a member's words apart from those of the page. Its height is limited, so it cannot push the
 // actions out of sight.
 export const Quoted = ({ title, description, links }: Reason) => (
-  <blockquote className="quoted" tabIndex={0}>
+  <blockquote className="quoted" tabIndex={0} translate="no">
     {title && <b dir="auto">{plain(title)}</b>}
     {description && <p dir="auto">{plain(description.replaceAll('\r\n', '\n'))}</p>}
     {links?.map((link, i) => {

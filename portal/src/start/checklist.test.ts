@@ -8,7 +8,7 @@ import { ask, type Example } from './example'
 import { fourEyes } from './four_eyes'
 import { registry } from './registry'
 
-vi.mock('wouter', () => ({ Link: 'a', useLocation: () => [] }))
+vi.mock('wouter', () => ({ Link: 'a', useLocation: () => [], useRoute: () => [] }))
 vi.mock('../network/state', () => ({ ready: () => 1, outage: () => undefined }))
 vi.mock('./example', async real => ({ ...(await real()), ask: vi.fn() }))
 

@@ -23,6 +23,7 @@ import { begin, useProgress } from './progress'
 import { registry } from './registry'
 import { SampleData } from './sample'
 import { sharedRisk } from './shared_risk'
+import { useVote } from '../network/voter'
 
 interface Step {
   name: string
@@ -71,7 +72,7 @@ function useFacts(n: api.Network, marks?: Marks) {
 }
 
 export const Checklist = ({ n, trust, otherwise }: Props) =>
-  trust.state === 'pinned' && ready(n) > 0 && !outage(n) && !n.refused?.govern ? (
+  useVote().mayVote && trust.state === 'pinned' && ready(n) > 0 && !outage(n) ? (
     <FirstSteps n={n} trust={trust} otherwise={otherwise} />
   ) : (
     otherwise

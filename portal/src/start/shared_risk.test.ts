@@ -8,7 +8,7 @@ import type { PageProps } from '../network/page'
 import { Checklist } from './checklist'
 import { sharedRisk } from './shared_risk'
 
-vi.mock('wouter', () => ({ Link: 'a', useLocation: () => [] }))
+vi.mock('wouter', () => ({ Link: 'a', useLocation: () => [], useRoute: () => [] }))
 vi.mock('../api/application')
 vi.mock('../network/state', () => ({ ready: () => 1, outage: () => undefined }))
 

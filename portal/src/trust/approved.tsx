@@ -7,7 +7,7 @@ import { WaitsForKey } from '../lock/unlock'
 import { useBrowserKeys } from '../network/members'
 import type { PageProps } from '../network/page'
 import { Answer, Doubts, WayOut, isAnswered, Refusal } from '../screens/recovery/doubts'
-import { Button, Notice, count, plain } from '../ui/ui'
+import { Button, Name, Notice, count, plain } from '../ui/ui'
 import type { Withheld } from '../verify/verifier'
 import { Unanswered, approvalsOf, carryOn, consentOf, setApproval, signNothingMore, type Approvals } from './approval'
 import { Refused, type Consent } from './tasks'
@@ -66,8 +66,10 @@ export function Approved(p: PageProps) {
           }
         >
           <p>
-            <b>{plain(label)} has approved this recovery.</b> Keep a page of this network open and your key unlocked:
-            the rest happens by itself.
+            <b>
+              <Name>{label}</Name> has approved this recovery.
+            </b>{' '}
+            Keep a page of this network open and your key unlocked: the rest happens by itself.
           </p>
           {failure instanceof Error && (
             <p className="comparison">The last step has failed, and is tried again. {plain(failure.message)}</p>

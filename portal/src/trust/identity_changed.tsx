@@ -8,7 +8,7 @@ import { replaced } from '../crypto/pin'
 import { useMembers } from '../network/members'
 import type { PageProps } from '../network/page'
 import { cannotOpen, quorumLost } from '../network/state'
-import { Button, Cli, Drop, Field, Loading, Mark, Notice, Panel, plain } from '../ui/ui'
+import { Button, Cli, Drop, Field, Loading, Mark, Name, Notice, Panel, plain } from '../ui/ui'
 import { readBase64 } from '../verify/chosen_file'
 import { sentence } from '../verify/steps'
 import { useApprovals } from './approved'
@@ -36,9 +36,12 @@ export function IdentityChanged(p: PageProps) {
       <Panel tone="red" title="The identity of the service has changed">
         <div role="alert" className="stack">
           <p className="prose">
-            The managed service reports another identity for <b>{n.name}</b> than this browser knows. This browser finds
-            no recovery that explains it, so this can be an attack. Until you confirm the new identity, pages show only
-            what the managed service reports.
+            The managed service reports another identity for{' '}
+            <b>
+              <Name>{n.name}</Name>
+            </b>{' '}
+            than this browser knows. This browser finds no recovery that explains it, so this can be an attack. Until
+            you confirm the new identity, pages show only what the managed service reports.
           </p>
           {review?.refusal && <p className="prose comparison">{sentence(plain(review.refusal.text))}</p>}
           {followed && <WhyNotFollowed result={followed} />}

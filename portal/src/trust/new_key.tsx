@@ -8,7 +8,7 @@ import { useMembers } from '../network/members'
 import type { PageProps } from '../network/page'
 import { keepAnchor } from '../signing/message'
 import { useDerived } from '../ui/derived'
-import { Button, Notice, plain } from '../ui/ui'
+import { Button, Name, Notice } from '../ui/ui'
 import { Differs, compare, noteComparison, ownKeys } from './charter'
 import { ComparisonView, Refusal } from './comparison'
 
@@ -46,7 +46,10 @@ function Checked({ network, accepted }: { network: string; accepted: Accepted })
   return (
     <Notice tone="info" actions={<Button onPress={() => setDismissed(true)}>Dismiss</Button>}>
       <p>
-        <b>The new key of {plain(accepted.name)} is in force.</b> A keeper of the old key has ended: if you had one,{' '}
+        <b>
+          The new key of <Name>{accepted.name}</Name> is in force.
+        </b>{' '}
+        A keeper of the old key has ended: if you had one,{' '}
         <Link href={`/networks/${network}/recovery`}>set up a new one</Link>. Read{' '}
         <Link href="/docs/govern/keys#what-the-old-key-can-still-open">what the old key can still open</Link>.
       </p>

@@ -1,11 +1,13 @@
 // What a screen shows when it has no data: it waits, there is none, one may not see it, it failed.
 import type { UseQueryResult } from '@tanstack/react-query'
 import { useEffect, useState, type ReactNode } from 'react'
-import { Link } from 'wouter'
 import { Problem } from '../api/http'
+import { queries } from '../api/live'
+import type { Session } from '../api/portal'
 import { lastResponse } from '../api/reads'
 import type { Command } from '../commands'
-import { Button, Cli } from './controls'
+import { Button, Cli, Copyable } from './controls'
+import { plain } from './format'
 import { Icon, type IconName } from './icons'
 import { useIsRepeat } from './once'
 import { DateTime, Glyph, type Tone } from './values'
@@ -21,19 +23,23 @@ export function Notice({ tone, children, actions }: { tone: Tone | 'info'; child
   )
 }
 
-// Forbidden shows the API's own refusal, and who can help.
-export function Forbidden({ error, help }: { error: Problem; help?: ReactNode }) {
+// Forbidden shows the API's own refusal, which says whom to ask. The identifiers are folded: only the owner needs them.
+export function Forbidden({ error }: { error: Problem }) {
+  const who = queries.getQueryData<Session>(['session'])?.who
+  const lines = [error.message, who && `Account: ${who}`, error.requestId && `Request: ${error.requestId}`]
   return (
     <div className="panel" role="alert">
       <div className="blank">
         <Icon name="forbidden" />
         <h2>Not allowed</h2>
-        <p>{error.message}</p>
-        <p className="small">
-          {help ?? 'An owner of the managed service can give you a role that allows it.'}
-          {error.requestId && ` Request ${error.requestId}.`}
-        </p>
+        <p>{plain(error.message)}</p>
       </div>
+      {who && (
+        <details className="how">
+          <summary>Details to send to an owner</summary>
+          <Copyable label="The details" text={plain(lines.filter(Boolean).join('\n'))} />
+        </details>
+      )}
     </div>
   )
 }
@@ -95,7 +101,7 @@ export function ProblemView({ error, retry }: { error: unknown; retry?: () => vo
       </p>
       {p.status === 401 && (
         <p>
-          <Link href="/">Sign in again</Link>.
+          <a href={location.pathname + location.search}>Sign in again</a>.
         </p>
       )}
     </Notice>

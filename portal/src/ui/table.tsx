@@ -7,8 +7,8 @@ import { Icon } from './icons'
 import { Badge, DateTime, Identifier, type Tone } from './values'
 
 export type Column<R> = { name: string; width?: number; extra?: boolean; hidden?: boolean } & (
-  | { kind: 'name'; value: (r: R) => string; cell?: (r: R) => ReactNode }
-  | { kind: 'text'; value?: (r: R) => string | undefined; cell?: (r: R) => ReactNode }
+  | { kind: 'name'; value: (r: R) => string; cell?: (r: R) => ReactNode; words?: boolean } // words may be translated
+  | { kind: 'text'; value?: (r: R) => string | undefined; cell?: (r: R) => ReactNode; exact?: boolean } // never translated
   | { kind: 'identifier'; value: (r: R) => string | undefined; folded?: boolean }
   | { kind: 'time'; value: (r: R) => string | number | undefined; only?: 'date'; bare?: boolean; none?: string }
   | { kind: 'number'; value: (r: R) => number | undefined; unit?: string; cell?: (r: R) => ReactNode }
@@ -37,11 +37,11 @@ function cellOf<R>(c: Column<R>, r: R, href?: string): ReactNode {
       return (
         <>
           {href ? (
-            <Link data-row href={href}>
+            <Link data-row href={href} translate={c.words ? 'yes' : 'no'}>
               {c.value(r)}
             </Link>
           ) : (
-            <b>{c.value(r)}</b>
+            <b translate={c.words ? 'yes' : 'no'}>{c.value(r)}</b>
           )}
           {c.cell && <> {c.cell(r)}</>}
         </>
@@ -126,7 +126,13 @@ function Row<R>({ r, columns, href, index, measure }: RowProps<R>) {
   return (
     <tr role="row" data-index={index} ref={measure} aria-rowindex={measure ? index + 2 : undefined}>
       {columns.map(c => (
-        <td key={c.name} role="cell" className={`k-${c.kind}`} data-label={c.name}>
+        <td
+          key={c.name}
+          role="cell"
+          className={`k-${c.kind}`}
+          data-label={c.name}
+          translate={c.kind === 'text' && c.exact ? 'no' : undefined}
+        >
           {cellOf(c, r, href)}
         </td>
       ))}

@@ -1,7 +1,7 @@
 // Single values: states, identifiers, times, and where a fact comes from.
 import { useEffect, useState, type ReactNode } from 'react'
 import { Button as AriaButton, Tooltip, TooltipTrigger } from 'react-aria-components'
-import { ago, dateTime, shorten, timeOf } from './format'
+import { ago, dateTime, plain, shorten, timeOf } from './format'
 import { Icon } from './icons'
 
 export type Tone = 'healthy' | 'working' | 'attention' | 'failed' | 'stopped' | 'unknown'
@@ -10,12 +10,16 @@ export const Glyph = ({ tone }: { tone: Tone }) => (
   <Icon name={tone} className={`s-${tone} ${tone === 'working' ? 'turn' : ''}`} />
 )
 
-// Status is a state in a sentence or a list: a glyph, a colour and always a word.
+// Name is a name that somebody has chosen. A browser that translates the page leaves it as it is.
+export const Name = ({ children }: { children: string }) => <bdi translate="no">{plain(children)}</bdi>
+
+// Status is a state in a sentence or a list: a glyph, a colour and always a word. Each tone gets a new element, because
+// a translator that still works on the old word would put its translation into the old one.
 export function Status({ tone, children }: { tone: Tone; children: ReactNode }) {
   return (
     <span className={`status s-${tone}`}>
       <Glyph tone={tone} />
-      <span>{children}</span>
+      <span key={tone}>{children}</span>
     </span>
   )
 }
@@ -25,7 +29,9 @@ export function Badge({ tone, children }: { tone: Tone; children: ReactNode }) {
   return (
     <span className={`badge s-${tone}`}>
       <Glyph tone={tone} />
-      <span className="clip">{children}</span>
+      <span key={tone} className="clip">
+        {children}
+      </span>
     </span>
   )
 }

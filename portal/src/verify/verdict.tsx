@@ -6,9 +6,10 @@ import { FileChanged } from './chosen_file'
 export type VerdictKind = 'verified' | 'consistent' | 'refused'
 
 // VerdictBox holds a verdict and what it is about. Tests find verdicts by the attribute. Without a kind, there is none yet.
+// The key is for a translator that still works on the last verdict, as in Status.
 export function VerdictBox({ kind, children }: { kind?: VerdictKind; children: ReactNode }) {
   return (
-    <div className="stack" data-verdict={kind}>
+    <div key={kind} className="stack" data-verdict={kind}>
       {children}
     </div>
   )

@@ -70,7 +70,7 @@ export function Keys() {
           }
           columns={[
             { kind: 'name', name: 'Member', value: k => k.label },
-            { kind: 'text', name: 'Network', value: k => k.network, width: 130 },
+            { kind: 'text', name: 'Network', exact: true, value: k => k.network, width: 130 },
             { kind: 'status', name: 'Lock', value: lockOf, width: 150 },
             {
               kind: 'status',
@@ -183,10 +183,11 @@ export function Keys() {
                 </>
               ),
             },
-            { kind: 'text', name: 'Network', value: s => s.network },
+            { kind: 'text', name: 'Network', exact: true, value: s => s.network },
             {
               kind: 'text',
               name: 'Member',
+              exact: true,
               value: s => keys.find(k => k.memberId === s.memberId)?.label ?? s.memberId.slice(0, 8),
             },
             { kind: 'identifier', name: 'Digest', value: s => s.digest, folded: true },

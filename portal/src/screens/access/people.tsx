@@ -75,6 +75,7 @@ export function People() {
                 {
                   kind: 'text',
                   name: 'Given by',
+                  exact: true,
                   value: a => (a.addedBy?.startsWith('invitation ') ? 'Invitation' : named(a.addedBy)),
                   extra: true,
                 },

@@ -12,8 +12,9 @@ import {
   Dialog,
   Field,
   Icon,
-  Notice,
   Loading,
+  Name,
+  Notice,
   Panel,
   ProblemView,
   Title,
@@ -32,7 +33,9 @@ export function KeyList({ keys, act, onChoose }: { keys: Held[]; act: string; on
         <li key={k.memberId}>
           <Icon name="keys" />
           <div className="body">
-            <b>{plain(k.label)}</b>
+            <b>
+              <Name>{k.label}</Name>
+            </b>
             <div className="small muted">
               {k.network ? `${plain(k.network)} · ` : ''}
               <span className="mono">{shorten(k.memberId)}</span>
@@ -40,7 +43,10 @@ export function KeyList({ keys, act, onChoose }: { keys: Held[]; act: string; on
           </div>
           <Button onPress={() => onChoose(k)}>
             {act}
-            <span className="sr"> as {plain(k.label)}</span>
+            <span className="sr">
+              {' '}
+              as <Name>{k.label}</Name>
+            </span>
           </Button>
         </li>
       ))}
@@ -80,9 +86,10 @@ export function SignIn({ hash, onDone }: { hash: string; onDone: () => void }) {
   useEffect(() => {
     const q = new URLSearchParams(location.search)
     const state = q.get('state')
-    if (!state || used.current === state) return
+    // Other pages have a parameter of this name too, such as the list of proposals.
+    if (location.pathname !== people.RETURN_PAGE || !state || used.current === state) return
     used.current = state
-    history.replaceState(null, '', '/portal/')
+    history.replaceState(null, '', people.takeOpenedLink())
     const code = q.get('code')
     if (code) void enter(() => people.returnFromIssuer(code, state))
     else
@@ -114,18 +121,23 @@ export function SignIn({ hash, onDone }: { hash: string; onDone: () => void }) {
         <Panel>
           <div className="row">
             {ways.issuer &&
-              (new URL(ways.portal!).origin === location.origin ? (
-                <Button kind="primary" disabled={busy} onPress={() => void enter(people.leaveForIssuer, false)}>
-                  Sign in with {plain(ways.issuer)}
-                </Button>
+              (people.issuerIsHere(ways) ? (
+                <>
+                  <Button kind="primary" disabled={busy} onPress={() => void enter(people.leaveForIssuer, false)}>
+                    Sign in with <Name>{ways.issuer}</Name>
+                  </Button>
+                  <Button disabled={busy} onPress={() => void enter(() => people.leaveForIssuer(true), false)}>
+                    Use another account
+                  </Button>
+                </>
               ) : (
-                <a className="button" href={ways.portal}>
-                  Sign in with {plain(ways.issuer)} at {new URL(ways.portal!).host}
+                <a className="button" href={new URL(ways.portal!).origin + location.pathname + location.search}>
+                  Sign in with <Name>{ways.issuer}</Name> at {new URL(ways.portal!).host}
                 </a>
               ))}
             {ways.certificate && (
               <Button disabled={busy} onPress={() => void enter(people.signInWithCertificate)}>
-                Sign in as {plain(ways.certificate)}, by certificate
+                Sign in as <Name>{ways.certificate}</Name>, by certificate
               </Button>
             )}
           </div>
@@ -139,7 +151,7 @@ export function SignIn({ hash, onDone }: { hash: string; onDone: () => void }) {
         ) : (
           <p className="prose muted">
             This browser has no key. If you have created or joined a network, import the key file that you saved then.
-            If the file is lost too, ask for a new invitation.
+            If the file is lost too, ask another member to choose <i>Replace key</i> beside your name.
           </p>
         )}
         <div className="row">

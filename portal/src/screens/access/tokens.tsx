@@ -64,7 +64,7 @@ export function Tokens({ own, named }: { own: access.Grant[]; named: (principal:
                 </>
               ),
             },
-            { kind: 'text', name: 'Acts for', value: t => named(t.owner) },
+            { kind: 'text', name: 'Acts for', exact: true, value: t => named(t.owner) },
             { kind: 'text', name: 'Role', value: t => roles[t.role].name, width: 100 },
             { kind: 'text', name: 'Applies to', value: t => scopeWords(t.scope) },
             { kind: 'time', name: 'Expires', value: t => t.expiresAt, only: 'date', bare: true },

@@ -9,13 +9,13 @@ import { expiryOf } from '../../expiry'
 import { propose, type Action } from '../../intents'
 import { ActionDialog } from '../../propose/dialog'
 import {
-  Button,
   Cli,
   EmptyState,
   Field,
   Icon,
   Loading,
   Mark,
+  Name,
   Notice,
   Panel,
   ProblemView,
@@ -29,6 +29,7 @@ import { isLedger } from '../../network/kind'
 import { Crumb, type PageProps } from '../../network/page'
 import { SignDialog } from '../../signing/dialog'
 import { toSign } from '../../signing/message'
+import { VoterButton } from '../../network/voter'
 
 interface JWK {
   issuers?: Record<string, { autoRefresh: boolean; caCertBundleName?: string }>
@@ -80,13 +81,9 @@ export function Access({ n, ledgerUsers }: PageProps & { ledgerUsers: ReactNode 
       <Title
         crumb={<Crumb n={n} />}
         actions={
-          <Button
-            why={n.refused?.govern}
-            kind="primary"
-            onPress={() => (ledger ? form('set_ledger_user') : setAdding(true))}
-          >
+          <VoterButton kind="primary" onPress={() => (ledger ? form('set_ledger_user') : setAdding(true))}>
             Add user
-          </Button>
+          </VoterButton>
         }
       >
         Users and tokens
@@ -130,7 +127,12 @@ export function Access({ n, ledgerUsers }: PageProps & { ledgerUsers: ReactNode 
                   value: userName,
                   cell: u => expiry(u) && <span className="tag">{expiry(u)}</span>,
                 },
-                { kind: 'text', name: 'Data', cell: u => dataWords(u) || <span className="muted">none</span> },
+                {
+                  kind: 'text',
+                  name: 'Data',
+                  exact: true,
+                  cell: u => dataWords(u) || <span className="muted">none</span>,
+                },
                 { kind: 'identifier', name: 'User ID', value: u => u.userId, folded: true },
                 {
                   kind: 'time',
@@ -146,13 +148,12 @@ export function Access({ n, ledgerUsers }: PageProps & { ledgerUsers: ReactNode 
                   name: 'Actions',
                   width: 180,
                   cell: u => (
-                    <Button
-                      why={n.refused?.govern}
+                    <VoterButton
                       kind="quiet"
                       onPress={() => setAction({ name: 'remove_user', args: { user_id: u.userId } })}
                     >
                       Propose removal
-                    </Button>
+                    </VoterButton>
                   ),
                 },
               ]}
@@ -176,30 +177,30 @@ export function Access({ n, ledgerUsers }: PageProps & { ledgerUsers: ReactNode 
                 <li key={name}>
                   <Icon name="access" />
                   <div className="body">
-                    <b>{plain(name)}</b>
+                    <b>
+                      <Name>{name}</Name>
+                    </b>
                     <div className="small muted">
                       {count(keys, 'key')}
                       {i.autoRefresh ? ', fetched by the primary' : ', set by proposal'}
                     </div>
                   </div>
-                  <Button
-                    why={n.refused?.govern}
+                  <VoterButton
                     kind="quiet"
                     onPress={() => setAction({ name: 'remove_jwt_issuer', args: { issuer: name } })}
                   >
                     Propose removal
-                  </Button>
+                  </VoterButton>
                 </li>
               )
             })}
           </ul>
           <div className="row">
-            <Button
-              why={n.refused?.govern}
+            <VoterButton
               onPress={() => form(ledger ? 'set_jwt_issuer&action=set_ledger_token_issuer' : 'set_jwt_issuer')}
             >
               Add token issuer
-            </Button>
+            </VoterButton>
           </div>
           <details className="how">
             <summary>On the command line</summary>

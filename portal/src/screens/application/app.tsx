@@ -29,6 +29,7 @@ import { Crumb, type PageProps } from '../../network/page'
 import { SignDialog } from '../../signing/dialog'
 import { toSign } from '../../signing/message'
 import { Versions } from './versions'
+import { ForVoters } from '../../network/voter'
 
 const Files = ({ files }: { files: Texts }) =>
   Object.entries(files).map(([name, text]) => (
@@ -123,11 +124,11 @@ export function AppPage({ n }: PageProps) {
             href={e => `/networks/${n.name}/console?${new URLSearchParams({ endpoint: `${e.method} ${e.path}` })}`}
             empty={
               <EmptyState icon="app" title="No application">
-                Deploy a bundle below. Members vote for it.
+                A member proposes a bundle, and the members vote on it.
               </EmptyState>
             }
             columns={[
-              { kind: 'text', name: 'Method', value: e => e.method, width: 90 },
+              { kind: 'text', name: 'Method', exact: true, value: e => e.method, width: 90 },
               { kind: 'name', name: 'Path', value: e => plain(e.path) },
               {
                 kind: 'status',
@@ -148,52 +149,53 @@ export function AppPage({ n }: PageProps) {
         )}
       </Panel>
       <div className={bundle ? 'stack wide' : 'cols'}>
-        <Panel title="Deploy">
-          <Drop label="Bundle" onFiles={([f]) => void read(f)}>
-            <p className="hint">
-              JSON, made by <code>{commands.buildApp()}</code>
-            </p>
-          </Drop>
-          {problem && (
-            <p className="error" role="alert">
-              {problem}
-            </p>
-          )}
-          {bundle !== undefined && (
-            <>
-              <ul className="tight">
-                {faults.map(f => (
-                  <li key={f} className="error">
-                    {plain(f)}
-                  </li>
-                ))}
-              </ul>
-              <LoadFaults faults={loadFaults} />
-              <Migration migration={migration} />
-              {unloaded && <p className="hint">The modules were not loaded for a check: {plain(unloaded)}</p>}
-              {!bad && (
-                <>
-                  <h3>Changes</h3>
-                  <AppDiff network={n.name} bundle={bundle} />
-                </>
-              )}
-            </>
-          )}
-          <div className="row">
-            <Button
-              kind="primary"
-              disabled={!bundle || bad || loaded.isLoading || !!loadFaults}
-              why={n.refused?.govern}
-              onPress={() => setSigning(true)}
-            >
-              Propose this version
-            </Button>
-          </div>
-          <details className="how">
-            <summary>On the command line</summary>
-            <Cli line={commands.deployApp(n.status.appUri)} />
-          </details>
-        </Panel>
+        <ForVoters>
+          <Panel title="Deploy">
+            <Drop label="Bundle" onFiles={([f]) => void read(f)}>
+              <p className="hint">
+                JSON, made by <code>{commands.buildApp()}</code>
+              </p>
+            </Drop>
+            {problem && (
+              <p className="error" role="alert">
+                {problem}
+              </p>
+            )}
+            {bundle !== undefined && (
+              <>
+                <ul className="tight">
+                  {faults.map(f => (
+                    <li key={f} className="error">
+                      {plain(f)}
+                    </li>
+                  ))}
+                </ul>
+                <LoadFaults faults={loadFaults} />
+                <Migration migration={migration} />
+                {unloaded && <p className="hint">The modules were not loaded for a check: {plain(unloaded)}</p>}
+                {!bad && (
+                  <>
+                    <h3>Changes</h3>
+                    <AppDiff network={n.name} bundle={bundle} />
+                  </>
+                )}
+              </>
+            )}
+            <div className="row">
+              <Button
+                kind="primary"
+                disabled={!bundle || bad || loaded.isLoading || !!loadFaults}
+                onPress={() => setSigning(true)}
+              >
+                Propose this version
+              </Button>
+            </div>
+            <details className="how">
+              <summary>On the command line</summary>
+              <Cli line={commands.deployApp(n.status.appUri)} />
+            </details>
+          </Panel>
+        </ForVoters>
         <Panel title="Code">
           {now.isLoading && <Loading what="the code" />}
           {now.error && !now.data && <p className="muted">Cannot read the code.</p>}

@@ -66,7 +66,9 @@ export function Console({ n, trust }: PageProps) {
       </Title>
       <Renewals n={n} />
       {refused ? (
-        <ProblemView error={new Problem(403, 'AuthorizationFailed', refused)} />
+        <ProblemView
+          error={new Problem(403, 'AuthorizationFailed', `${refused} Ask an owner of this managed service for it.`)}
+        />
       ) : (
         q.isPending && <Loading what="the endpoints" />
       )}

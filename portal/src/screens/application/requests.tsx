@@ -223,7 +223,7 @@ function Exceptions({ rows, href }: { rows: Row[]; href: (r: Row) => string }) {
         href={g => href(g.last)}
         columns={[
           { kind: 'name', name: 'Exception', value: g => errorOf(g.last) },
-          { kind: 'text', name: 'Endpoint', value: g => endpointOf(g.last) },
+          { kind: 'text', name: 'Endpoint', exact: true, value: g => endpointOf(g.last) },
           { kind: 'number', name: 'Times', value: g => g.times },
           { kind: 'time', name: 'Last', value: g => g.last.time, bare: true },
         ]}

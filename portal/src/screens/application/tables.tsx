@@ -171,7 +171,7 @@ export function Tables({ n }: PageProps) {
               }
               columns={[
                 { kind: 'name', name: 'Key', value: r => short(keyOf(r), 24), width: 230 },
-                { kind: 'text', name: 'Value', value: textOf, cell: valueCell },
+                { kind: 'text', name: 'Value', exact: true, value: textOf, cell: valueCell },
                 { kind: 'number', name: 'Size', value: r => r.size, unit: 'bytes', width: 90, extra: true },
                 { kind: 'text', name: 'Written in', value: r => r.tx, width: 120 },
               ]}
@@ -251,7 +251,7 @@ function RowView({
             href={r => hrefAt(r.tx)}
             columns={[
               { kind: 'name', name: 'Transaction', value: r => r.tx, width: 130 },
-              { kind: 'text', name: 'Value', cell: valueCell },
+              { kind: 'text', name: 'Value', exact: true, cell: valueCell },
             ]}
           />
         </Panel>

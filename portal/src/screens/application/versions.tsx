@@ -4,11 +4,12 @@ import { useLocation } from 'wouter'
 import { bundleAt, versions, type Version } from '../../api/application'
 import type { Network, Proposal } from '../../api/portal'
 import { propose } from '../../intents'
-import { Button, EmptyState, Loading, Mark, Panel, ProblemView, Table, plain, type Tone } from '../../ui/ui'
+import { EmptyState, Loading, Mark, Panel, ProblemView, Table, plain, type Tone } from '../../ui/ui'
 import { memberName, useMembers } from '../../network/members'
 import { SignDialog } from '../../signing/dialog'
 import { toSign } from '../../signing/message'
 import { LedgerGaps } from './tables'
+import { VoterButton } from '../../network/voter'
 
 export function Versions({ n }: { n: Network }) {
   const [, go] = useLocation()
@@ -32,11 +33,7 @@ export function Versions({ n }: { n: Network }) {
   const rollBack = (v: Version) => {
     if (!v.endpoints || v === present) return null
     if (v.digest === present?.digest) return <span className="muted">Same as version {present.number}</span>
-    return (
-      <Button disabled={!!n.refused?.govern} onPress={() => back.mutate(v)}>
-        Roll back to version {v.number}
-      </Button>
-    )
+    return <VoterButton onPress={() => back.mutate(v)}>Roll back to version {v.number}</VoterButton>
   }
   return (
     <>
@@ -49,7 +46,7 @@ export function Versions({ n }: { n: Network }) {
             Versions <Mark kind="reported" />
           </>
         }
-        actions={<span className="small muted">{n.refused?.govern ?? 'Only what members have accepted'}</span>}
+        actions={<span className="small muted">Only what members have accepted</span>}
       >
         {q.error && <ProblemView error={q.error} retry={() => void q.refetch()} />}
         {q.isLoading && (
@@ -65,12 +62,13 @@ export function Versions({ n }: { n: Network }) {
             href={v => (v.proposalId ? `/networks/${n.name}/proposals/${v.proposalId}` : undefined)}
             empty={<EmptyState slim>No version has been in force yet.</EmptyState>}
             columns={[
-              { kind: 'name', name: 'Version', value: v => `Version ${v.number}`, width: 120 },
+              { kind: 'name', name: 'Version', words: true, value: v => `Version ${v.number}`, width: 120 },
               { kind: 'status', name: 'State', value: stateOf },
               { kind: 'time', name: 'Deployed', value: v => v.at * 1000, none: 'unknown', bare: true },
               {
                 kind: 'text',
                 name: 'Proposed by',
+                exact: true,
                 value: v =>
                   plain(
                     memberName(

@@ -59,7 +59,9 @@ export function Entries(page: PageProps) {
       </Title>
       <Renewals n={n} />
       {refused ? (
-        <ProblemView error={new Problem(403, 'AuthorizationFailed', refused)} />
+        <ProblemView
+          error={new Problem(403, 'AuthorizationFailed', `${refused} Ask an owner of this managed service for it.`)}
+        />
       ) : caller.loading ? (
         <Loading what="your keys" />
       ) : !key && caller.error ? (

@@ -182,6 +182,7 @@ function columnsOf(show: (f: Filter) => void, open: (id: string) => void): Colum
     {
       kind: 'text',
       name: 'Contents',
+      exact: true,
       cell: e =>
         e.contents ? (
           <span className="excerpt mono">{plain(startOf(e.contents, 300))}</span>
@@ -193,6 +194,7 @@ function columnsOf(show: (f: Filter) => void, open: (id: string) => void): Colum
     {
       kind: 'text',
       name: 'Writer',
+      exact: true,
       width: 130,
       cell: ({ writer }) =>
         writer ? (
@@ -208,10 +210,11 @@ function columnsOf(show: (f: Filter) => void, open: (id: string) => void): Colum
           <span className="muted">–</span>
         ),
     },
-    { kind: 'text', name: 'Collection', width: 130, cell: e => narrowTo(e.collectionId, '') },
+    { kind: 'text', name: 'Collection', exact: true, width: 130, cell: e => narrowTo(e.collectionId, '') },
     {
       kind: 'text',
       name: 'Tags',
+      exact: true,
       width: 130,
       cell: e => !!e.tags?.length && <span className="row">{e.tags.map(t => narrowTo(e.collectionId, t))}</span>,
     },

@@ -8,6 +8,7 @@ import { SignDialog } from '../../signing/dialog'
 import { toSign } from '../../signing/message'
 import { Button, Facts, Identifier, Panel, Segments, plain } from '../../ui/ui'
 import { ROLES, userIdOf } from './ledger'
+import { ForVoters } from '../../network/voter'
 
 export function NoRole({ n, user }: { n: api.Network; user: Held }) {
   const [, go] = useLocation()
@@ -23,10 +24,12 @@ export function NoRole({ n, user }: { n: api.Network; user: Held }) {
         <Link href={`/networks/${n.name}/access`}>give it a role</Link> at once. Or a member proposes the role, and
         members vote.
       </p>
-      <div className="row">
-        <Segments label="Role" value={role} onChange={setRole} options={ROLES.map(name => ({ value: name, name }))} />
-        <Button onPress={() => setSigning(true)}>Propose this role</Button>
-      </div>
+      <ForVoters>
+        <div className="row">
+          <Segments label="Role" value={role} onChange={setRole} options={ROLES.map(name => ({ value: name, name }))} />
+          <Button onPress={() => setSigning(true)}>Propose this role</Button>
+        </div>
+      </ForVoters>
       {signing && (
         <SignDialog
           network={n.name}

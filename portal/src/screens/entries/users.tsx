@@ -15,6 +15,7 @@ import {
   Identifier,
   Loading,
   Mark,
+  Name,
   Notice,
   Panel,
   ProblemView,
@@ -56,7 +57,7 @@ export function LedgerUsers(page: PageProps) {
     if (!member) return <span className="muted">{loaded ? 'No name' : '–'}</span>
     return (
       <>
-        Member {plain(memberName(member, member.memberId))} <Mark kind="reported" />
+        Member <Name>{memberName(member, member.memberId)}</Name> <Mark kind="reported" />
       </>
     )
   }
@@ -81,7 +82,7 @@ export function LedgerUsers(page: PageProps) {
           rows={list.data.pages.flatMap(p => p.ledgerUsers)}
           id={u => u.userId}
           columns={[
-            { kind: 'text', name: 'User', cell: owner },
+            { kind: 'text', name: 'User', exact: true, cell: owner },
             { kind: 'text', name: 'Roles', value: u => plain(u.assignedRoles.join(', ')) },
             // Whole, because an intruder can make a certificate whose ID has the same ends as a known one.
             {

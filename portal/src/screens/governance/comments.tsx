@@ -7,7 +7,8 @@ import * as commands from '../../commands'
 import { limits, tooLong } from '../../reason'
 import { SignDialog } from '../../signing/dialog'
 import { Quoted } from '../../signing/reason'
-import { Button, DateTime, Field, Panel } from '../../ui/ui'
+import { DateTime, Field, Panel } from '../../ui/ui'
+import { VoterButton } from '../../network/voter'
 
 interface Props {
   n: Network
@@ -23,16 +24,16 @@ export function Comments({ n, id, text, digest, open, notes }: Props) {
   const [typed, setTyped] = useState('')
   const comment = typed.trim()
   const fault = tooLong(comment, limits.comment)
-  const why = notes.unsupported ? 'This network’s nodes need an upgrade to store comments.' : n.refused?.govern
+  const why = notes.unsupported ? 'This network’s nodes need an upgrade to store comments.' : undefined
   if (!open && !notes.comments.length) return null
   return (
     <Panel
       title="Discussion"
       actions={
         open && (
-          <Button why={why} onPress={() => setWriting(true)}>
+          <VoterButton why={why} onPress={() => setWriting(true)}>
             Add a comment
-          </Button>
+          </VoterButton>
         )
       }
     >

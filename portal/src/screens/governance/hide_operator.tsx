@@ -4,8 +4,9 @@ import { propose } from '../../intents'
 import { hidingActions } from '../../operator'
 import { SignDialog } from '../../signing/dialog'
 import { toSign } from '../../signing/message'
-import { Button, Notice } from '../../ui/ui'
+import { Notice } from '../../ui/ui'
 import { outcomeOf } from './proposed'
+import { VoterButton } from '../../network/voter'
 
 interface Props {
   n: api.Network
@@ -24,9 +25,7 @@ export function HideOperator({ n, members, onDone }: Props) {
           <p>
             <b>The operator can call the application as a member.</b> It does not need that to run the nodes.
           </p>
-          <Button why={n.refused?.govern} onPress={() => setSigning(true)}>
-            Propose to hide the operator
-          </Button>
+          <VoterButton onPress={() => setSigning(true)}>Propose to hide the operator</VoterButton>
         </Notice>
       )}
       {signing && (

@@ -12,13 +12,14 @@ import type { PageProps } from '../../network/page'
 import { addMember, readKeys } from '../../review'
 import { CodeToRead } from '../../trust/check_code'
 import { useDerived } from '../../ui/derived'
-import { Button, Check, Dialog, Notice, Panel, ProblemView, Table, plain, type Tone } from '../../ui/ui'
+import { Button, Check, Dialog, Name, Notice, Panel, ProblemView, Table, plain, type Tone } from '../../ui/ui'
 import { useBrowserKeys } from '../../network/members'
 import { acceptedAt, type Accepted } from '../../api/people'
 import { MemberChangeDialog } from '../../propose/member_change'
 import { outcomeOf } from './proposed'
 import { Namesakes } from './namesakes'
 import { ProposeReplacement } from './propose_replacement'
+import { useSignedInAs, useVote } from '../../network/voter'
 
 const key = (n: api.Network) => ['network', n.name.toLowerCase(), 'invitations']
 
@@ -68,6 +69,8 @@ export function Invitations({
 }: PageProps & { members: api.Member[]; pageFailed: boolean }) {
   const q = useInvitations(n)
   const here = useBrowserKeys()
+  const { mayVote } = useVote()
+  const who = useSignedInAs()
   const accepted = (q.data ?? []).filter(i => i.state === 'Accepted')
   const waiting = accepted.filter(i => i.role === 'member' && !members.some(m => m.memberId === i.memberId))
   const proposed = useProposed(n, waiting.length > 0)
@@ -107,6 +110,7 @@ export function Invitations({
   // A member who still has the old key proposes the new one itself.
   const mayPropose = (i: people.Invitation) =>
     here.some(k => k.memberId === i.replaces) || !mine.some(m => m.k.memberId === i.memberId)
+  const mayWithdraw = (i: people.Invitation) => !n.refused?.grant || (!n.refused.govern && i.createdBy === who)
   const dialog = adding && {
     n,
     invitation: adding,
@@ -139,7 +143,7 @@ export function Invitations({
           {i.replaces ? (
             <p>
               <b>
-                {proposalOf(i) ? 'The members vote on' : 'This browser has'} the new key of {plain(i.name)}.
+                {proposalOf(i) ? 'The members vote on' : 'This browser has'} the new key of <Name>{i.name}</Name>.
               </b>{' '}
               Read all of this check code to each member who votes, on the phone for example.
             </p>
@@ -190,19 +194,21 @@ export function Invitations({
                 width: 292,
                 cell: i => (
                   <span className="row">
-                    {waiting.includes(i) && mayPropose(i) && !proposalOf(i) && (
-                      <Button why={n.refused?.govern} kind="primary" onPress={() => setAdding(i)}>
+                    {mayVote && waiting.includes(i) && mayPropose(i) && !proposalOf(i) && (
+                      <Button kind="primary" onPress={() => setAdding(i)}>
                         {i.replaces ? 'Propose to replace' : 'Propose to add'}
                       </Button>
                     )}
                     {proposalOf(i) && (
                       <Link className="button" href={`/networks/${n.name}/proposals/${proposalOf(i)}`}>
-                        Vote
+                        {mayVote ? 'Vote' : 'See the votes'}
                       </Link>
                     )}
-                    <Button why={n.refused?.govern} kind="quiet" onPress={() => setWithdrawing(i)}>
-                      Withdraw
-                    </Button>
+                    {mayWithdraw(i) && (
+                      <Button kind="quiet" onPress={() => setWithdrawing(i)}>
+                        Withdraw
+                      </Button>
+                    )}
                   </span>
                 ),
               },
@@ -269,7 +275,9 @@ function AddInvited({
   if (error !== undefined)
     return (
       <Dialog title={title} open onClose={onClose}>
-        <Notice tone="failed">The keys of {name} are damaged. Withdraw the invitation.</Notice>
+        <Notice tone="failed">
+          The keys of <Name>{name}</Name> are damaged. Withdraw the invitation.
+        </Notice>
       </Dialog>
     )
   if (!keys) return null
@@ -283,17 +291,20 @@ function AddInvited({
       actions={[addMember(keys, i.name)]}
       confirm={
         <Check value={compared} onChange={setCompared}>
-          The check code is the same, and I want {name} to hold <b>{keys.encryptionKey ? 'a' : 'no'} recovery share</b>
+          The check code is the same, and I want <Name>{name}</Name> to hold{' '}
+          <b>{keys.encryptionKey ? 'a' : 'no'} recovery share</b>
         </Check>
       }
     >
       <p className="prose">
-        Call {name} to compare the check code. If it differs, withdraw the invitation. On the command line, {name} sees
-        only the words for the keys.
+        Call <Name>{name}</Name> to compare the check code. If it differs, withdraw the invitation. On the command line,{' '}
+        <Name>{name}</Name> sees only the words for the keys.
       </p>
       <Namesakes network={n.name} names={[i.name]} />
       {i.recovery && !i.encryptionKey && (
-        <Notice tone="attention">{name} has sent no encryption key, and would hold no recovery share.</Notice>
+        <Notice tone="attention">
+          <Name>{name}</Name> has sent no encryption key, and would hold no recovery share.
+        </Notice>
       )}
     </MemberChangeDialog>
   )

@@ -6,7 +6,20 @@ import type * as api from '../../api/portal'
 import * as commands from '../../commands'
 import { useInvitations } from './invitations'
 import { Namesakes } from './namesakes'
-import { Button, Check, Choices, Cli, Copyable, Dialog, Field, Notice, ProblemView, dateTime, plain } from '../../ui/ui'
+import {
+  Button,
+  Check,
+  Choices,
+  Cli,
+  Copyable,
+  Dialog,
+  Field,
+  Name,
+  Notice,
+  ProblemView,
+  dateTime,
+  plain,
+} from '../../ui/ui'
 import { InvitedMargins } from './threshold'
 
 export function InviteDialog({ n, onClose }: { n: api.Network; onClose: () => void }) {
@@ -45,7 +58,9 @@ export function InviteDialog({ n, onClose }: { n: api.Network; onClose: () => vo
         </p>
         {made.map(i => (
           <section key={i.id} className="tight" aria-label={plain(i.name)}>
-            <h3>{plain(i.name)}</h3>
+            <h3>
+              <Name>{i.name}</Name>
+            </h3>
             <Copyable label="Link" text={i.link!} />
           </section>
         ))}

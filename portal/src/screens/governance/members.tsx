@@ -2,7 +2,20 @@ import { useState } from 'react'
 import { Link, useLocation, useSearch } from 'wouter'
 import type * as api from '../../api/portal'
 import { certificateEnd } from '../../crypto/x509'
-import { Button, Dialog, EmptyState, Loading, Mark, Notice, Panel, ProblemView, Table, Title, plain } from '../../ui/ui'
+import {
+  Button,
+  Dialog,
+  EmptyState,
+  Loading,
+  Mark,
+  Name,
+  Notice,
+  Panel,
+  ProblemView,
+  Table,
+  Title,
+  plain,
+} from '../../ui/ui'
 import { ActionDialog } from '../../propose/dialog'
 import { MemberChangeDialog } from '../../propose/member_change'
 import { Crumb, type PageProps } from '../../network/page'
@@ -19,6 +32,7 @@ import { Invitations } from './invitations'
 import { InviteDialog } from './invite_dialog'
 import { JoinDialog } from './join'
 import { useReplaceKey } from './replace_key'
+import { NoVote, VoterButton, useSignedInAs, useVote } from '../../network/voter'
 
 const recoveryRoles: Record<string, string> = {
   Participant: 'Holds a share',
@@ -30,7 +44,10 @@ export function Members({ n, trust }: PageProps) {
   const { held, members, loaded, loading, error, retry } = useMembers(n.name)
   const [acting, setActing] = useState<api.Member>()
   const [adding, setAdding] = useState(false)
-  const [inviting, setInviting] = useState(new URLSearchParams(useSearch()).has('invite') && !n.refused?.govern)
+  const { mayVote } = useVote()
+  // An owner needs no vote to make a link, also one for a new key of their own.
+  const mayInvite = mayVote || !n.refused?.grant
+  const [inviting, setInviting] = useState(new URLSearchParams(useSearch()).has('invite'))
   const [importing, setImporting] = useState(false)
   const [removing, setRemoving] = useState<api.Member>()
   const [done, setDone] = useState('')
@@ -41,6 +58,10 @@ export function Members({ n, trust }: PageProps) {
   const charter = useDerived(() => charterOf(n.name), [n.name, acting]).value
   const recovery = members.filter(m => m.publicEncryptionKey && m.status === 'Active')
   const keyless = members.filter(m => !isOperator(m) && !m.publicEncryptionKey)
+  const who = useSignedInAs()
+  const isHeld = (m: api.Member) => held.some(k => k.memberId === m.memberId)
+  // Without the key in this browser, the dialog offers to import it, or to sign elsewhere.
+  const mayJoinAs = (m: api.Member) => !n.refused?.govern && (mayVote || isHeld(m) || who === `key:${m.memberId}`)
   return (
     <>
       <Title
@@ -51,12 +72,12 @@ export function Members({ n, trust }: PageProps) {
               <Button onPress={() => saveCharter(n.name, charter)}>Download the file for other founders</Button>
             )}
             <Button onPress={() => setImporting(true)}>Import a key</Button>
-            <Button why={n.refused?.govern} onPress={() => setAdding(true)}>
-              Add member
-            </Button>
-            <Button why={n.refused?.govern} kind="primary" onPress={() => setInviting(true)}>
-              Invite organisation
-            </Button>
+            <VoterButton onPress={() => setAdding(true)}>Add member</VoterButton>
+            {mayInvite && (
+              <Button kind="primary" onPress={() => setInviting(true)}>
+                Invite organisation
+              </Button>
+            )}
           </>
         }
         lead={
@@ -70,6 +91,7 @@ export function Members({ n, trust }: PageProps) {
       >
         Members
       </Title>
+      <NoVote />
       {loading && <Loading what="the members" />}
       {error ? <ProblemView error={error} retry={retry} /> : null}
       {done && <Notice tone="healthy">{done}</Notice>}
@@ -112,7 +134,7 @@ export function Members({ n, trust }: PageProps) {
                 cell: m => (
                   <>
                     {isOperator(m) && <span className="tag">operator</span>}{' '}
-                    {held.some(k => k.memberId === m.memberId) && <span className="tag">key here</span>}
+                    {isHeld(m) && <span className="tag">key here</span>}
                   </>
                 ),
               },
@@ -148,27 +170,23 @@ export function Members({ n, trust }: PageProps) {
                 kind: 'actions',
                 name: 'Actions',
                 width: 280,
+                hidden: !mayInvite && !members.some(m => m.status !== 'Active' && mayJoinAs(m)),
                 cell: m => (
                   <span className="row">
-                    {!isOperator(m) && (
-                      <Button why={n.refused?.govern} kind="quiet" onPress={() => replacing.begin(m)}>
+                    {mayInvite && !isOperator(m) && (
+                      <Button kind="quiet" onPress={() => replacing.begin(m)}>
                         Replace key
                       </Button>
                     )}
-                    {m.status !== 'Active' ? (
-                      <Button
-                        why={n.refused?.govern}
-                        kind={held.some(k => k.memberId === m.memberId) ? 'primary' : undefined}
-                        onPress={() => setActing(m)}
-                      >
-                        Join as {memberName(m, m.memberId)}
+                    {m.status !== 'Active' && mayJoinAs(m) && (
+                      <Button kind={isHeld(m) ? 'primary' : undefined} onPress={() => setActing(m)}>
+                        Join as <Name>{memberName(m, m.memberId)}</Name>
                       </Button>
-                    ) : (
-                      !isOperator(m) && (
-                        <Button why={n.refused?.govern} kind="quiet" onPress={() => setRemoving(m)}>
-                          Propose removal
-                        </Button>
-                      )
+                    )}
+                    {m.status === 'Active' && mayVote && !isOperator(m) && (
+                      <Button kind="quiet" onPress={() => setRemoving(m)}>
+                        Propose removal
+                      </Button>
                     )}
                   </span>
                 ),
@@ -213,7 +231,7 @@ export function Members({ n, trust }: PageProps) {
           onDone={id => go(`/networks/${n.name}/proposals/${id}`)}
         />
       )}
-      {inviting && <InviteDialog n={n} onClose={() => setInviting(false)} />}
+      {inviting && mayInvite && <InviteDialog n={n} onClose={() => setInviting(false)} />}
       {removing && (
         <MemberChangeDialog
           n={n}

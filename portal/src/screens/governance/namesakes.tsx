@@ -1,5 +1,5 @@
 import { memberName, useMembers } from '../../network/members'
-import { Notice, plain } from '../../ui/ui'
+import { Name, Notice } from '../../ui/ui'
 
 const folded = (name: string) => name.normalize('NFKC').trim().toLowerCase()
 
@@ -13,8 +13,11 @@ export function Namesakes({ network, names, invited = [] }: { network: string; n
   return (
     <Notice tone="attention">
       <p>
-        <b>Name in use: {plain(taken.join(', '))}.</b> Voters could not tell the two apart, and each member has a vote.
-        For a member who needs a new key, choose <i>Replace key</i> instead.
+        <b>
+          Name in use: <Name>{taken.join(', ')}</Name>.
+        </b>{' '}
+        Voters could not tell the two apart, and each member has a vote. For a member who needs a new key, choose{' '}
+        <i>Replace key</i> instead.
       </p>
     </Notice>
   )

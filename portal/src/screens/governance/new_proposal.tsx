@@ -20,6 +20,7 @@ import { Button, Cli, Dialog, Icon, Loading, Panel, ProblemView, Title, download
 import { Crumb, type PageProps } from '../../network/page'
 import { SignDialog } from '../../signing/dialog'
 import { toSign } from '../../signing/message'
+import { NoVote, VoterButton } from '../../network/voter'
 
 interface Draft {
   id: number
@@ -113,6 +114,7 @@ export function NewProposal({ n }: PageProps) {
       >
         New proposal
       </Title>
+      <NoVote />
       {!drafts.length && <Catalogue n={n} onChoose={add} />}
       {drafts.length > 0 && (
         <div className="cols">
@@ -169,13 +171,9 @@ export function NewProposal({ n }: PageProps) {
                   Complete the marked fields first.
                 </p>
               )}
-              <Button
-                why={n.refused?.govern}
-                kind="primary"
-                onPress={() => (complete ? setSigning(actions) : setSent(sent + 1))}
-              >
+              <VoterButton kind="primary" onPress={() => (complete ? setSigning(actions) : setSent(sent + 1))}>
                 Propose
-              </Button>
+              </VoterButton>
             </div>
             <details className="how">
               <summary>On the command line</summary>

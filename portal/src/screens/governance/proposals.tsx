@@ -30,6 +30,7 @@ import { CreateLink } from '../../network/rights'
 import { ready } from '../../network/state'
 import { tallyLines, useVotes, type Tally } from '../../network/tally'
 import { NotifyMe } from '../monitor/subscriptions'
+import { ForVoters, NoVote } from '../../network/voter'
 
 export const tones: Record<string, Tone> = {
   Open: 'attention',
@@ -86,14 +87,15 @@ export function Proposals(page: PageProps) {
           <>
             <NotifyMe n={n} />
             <Export network={n.name} disabled={!first?.total} />
-            <CreateLink why={n.refused?.govern} href={`/networks/${n.name}/proposals/new`}>
-              New proposal
-            </CreateLink>
+            <ForVoters>
+              <CreateLink href={`/networks/${n.name}/proposals/new`}>New proposal</CreateLink>
+            </ForVoters>
           </>
         }
       >
         Proposals
       </Title>
+      <NoVote />
       <Suspense>{query.has('rules') && <UpgradeOffer {...page} />}</Suspense>
       {q.isLoading && <Loading what="the proposals" />}
       {q.error && <ProblemView error={q.error} retry={() => void q.refetch()} />}
@@ -155,6 +157,7 @@ export function Proposals(page: PageProps) {
               {
                 kind: 'name',
                 name: 'Proposal',
+                words: true,
                 value: p => p.title,
                 cell: p => p.reasonTitle && <q className="reason-title">{plain(p.reasonTitle)}</q>,
               },
@@ -171,7 +174,13 @@ export function Proposals(page: PageProps) {
                 ),
                 width: 190,
               },
-              { kind: 'text', name: 'Proposed by', value: p => p.proposer || shorten(p.proposerId), width: 196 },
+              {
+                kind: 'text',
+                name: 'Proposed by',
+                exact: true,
+                value: p => p.proposer || shorten(p.proposerId),
+                width: 196,
+              },
               {
                 kind: 'time',
                 name: 'Proposed',

@@ -11,7 +11,8 @@ import { toSign } from '../../signing/message'
 import { direct } from '../../trust/node'
 import { run, type RulesUpgrade } from '../../trust/tasks'
 import { useDerived } from '../../ui/derived'
-import { Button, Loading, Mark, Notice, Panel, ProblemView, plain } from '../../ui/ui'
+import { Loading, Mark, Notice, Panel, ProblemView, plain } from '../../ui/ui'
+import { VoterButton } from '../../network/voter'
 
 function useUpgrade({ n, trust }: PageProps, proposal = '') {
   const key = trust.pin?.key
@@ -56,9 +57,9 @@ export function UpgradeOffer(page: PageProps) {
       <p>This network has the constitution of Synod {upgrade.from}. If the members accept the upgrade:</p>
       <Changes upgrade={upgrade} />
       <div className="row">
-        <Button kind="primary" why={n.refused?.govern} disabled={!!upgrade.refusal} onPress={() => void begin()}>
+        <VoterButton kind="primary" disabled={!!upgrade.refusal} onPress={() => void begin()}>
           Propose the new rules
-        </Button>
+        </VoterButton>
       </div>
       <SignDialog
         network={n.name}

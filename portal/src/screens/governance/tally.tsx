@@ -1,7 +1,7 @@
 // The votes on a proposal by name, and what follows from them.
 import type { Held } from '../../crypto/keys'
 import { endingOf, groupsOf, type Tally } from '../../network/tally'
-import { Glyph, Mark, Notice, Panel, count, plain, type Tone } from '../../ui/ui'
+import { Glyph, Mark, Name, Notice, Panel, count, plain, type Tone } from '../../ui/ui'
 
 const tones: Record<string, Tone> = { For: 'healthy', Against: 'failed', Missing: 'stopped' }
 
@@ -26,7 +26,9 @@ function Voters({ tally, held }: { tally: Tally; held: Held[] }) {
             <li key={v.memberId}>
               <Glyph tone={tones[label] ?? 'unknown'} />
               <div className="body">
-                <b title={v.memberId}>{plain(v.name)}</b>{' '}
+                <b title={v.memberId}>
+                  <Name>{v.name}</Name>
+                </b>{' '}
                 {held.some(k => k.memberId === v.memberId) && <span className="tag">key here</span>}
               </div>
               <span className="muted">{v.note ? `${label}: ${plain(v.note)}` : label}</span>

@@ -10,6 +10,7 @@ import { memberName } from '../../network/members'
 import { SignDialog } from '../../signing/dialog'
 import { toSign } from '../../signing/message'
 import type { Checked } from './timeline'
+import { ForVoters } from '../../network/voter'
 
 type Kind = 'accept' | 'reject' | 'own' | 'withdraw'
 
@@ -52,20 +53,22 @@ export function VoteButtons({ n, id, p, members, held, text, digest, check, sour
     )
   return (
     <>
-      <Button why={n.refused?.govern} kind="primary" onPress={() => begin('accept')} disabled={!digest}>
-        Accept
-      </Button>
-      <Button disabled={!!n.refused?.govern || !digest} onPress={() => begin('reject')}>
-        Reject
-      </Button>
-      <Button disabled={!!n.refused?.govern || !digest} onPress={() => begin('own')}>
-        Write a ballot
-      </Button>
-      {held.some(k => k.memberId === p.proposerId) && (
-        <Button disabled={!!n.refused?.govern || !digest} kind="quiet" onPress={() => setVoting('withdraw')}>
-          Withdraw
+      <ForVoters>
+        <Button kind="primary" onPress={() => begin('accept')} disabled={!digest}>
+          Accept
         </Button>
-      )}
+        <Button disabled={!digest} onPress={() => begin('reject')}>
+          Reject
+        </Button>
+        <Button disabled={!digest} onPress={() => begin('own')}>
+          Write a ballot
+        </Button>
+        {held.some(k => k.memberId === p.proposerId) && (
+          <Button disabled={!digest} kind="quiet" onPress={() => setVoting('withdraw')}>
+            Withdraw
+          </Button>
+        )}
+      </ForVoters>
       <SignDialog
         network={n.name}
         open={voting !== ''}

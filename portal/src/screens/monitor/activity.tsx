@@ -170,6 +170,7 @@ export function Activity() {
                 {
                   kind: 'text',
                   name: 'User',
+                  exact: true,
                   value: e => e.principal,
                   cell: e => <span title={e.principal}>{plain(nameOf(e.principal))}</span>,
                 },

@@ -83,6 +83,7 @@ export function Alerts() {
                 {
                   kind: 'name',
                   name: 'Alert',
+                  words: true,
                   value: a => a.title,
                   cell: a => a.text && <div className="small muted">{plain(a.text)}</div>,
                 },
@@ -111,7 +112,7 @@ export function Alerts() {
               href={a => `/networks/${a.network}`}
               empty={<EmptyState slim>No alert has ended yet.</EmptyState>}
               columns={[
-                { kind: 'name', name: 'Alert', value: a => a.title },
+                { kind: 'name', name: 'Alert', words: true, value: a => a.title },
                 { kind: 'time', name: 'Began', value: a => a.beganAt },
                 {
                   kind: 'text',
@@ -135,7 +136,7 @@ export function Alerts() {
 const ruleColumns = (edit: (r: Rule) => void): Column<Rule>[] => {
   const own = (r: Rule) => r.settings.find(s => !s.network) ?? r.default
   return [
-    { kind: 'name', name: 'When', value: r => r.title[0]!.toUpperCase() + r.title.slice(1) },
+    { kind: 'name', name: 'When', words: true, value: r => r.title[0]!.toUpperCase() + r.title.slice(1) },
     { kind: 'status', name: 'State', value: r => (own(r).off ? ['stopped', 'Off'] : ['healthy', 'On']), width: 90 },
     { kind: 'text', name: 'Above', value: r => limitOf(r, own(r)), width: 90 },
     { kind: 'text', name: 'For', value: r => (own(r).forSeconds ? duration(own(r).forSeconds) : 'at once'), width: 90 },
@@ -320,7 +321,7 @@ function Receivers({ d, add, mail }: { d: All; add: () => void; mail: () => void
             value: c => c.name,
             cell: c => c.fixed && <span className="tag">in the configuration</span>,
           },
-          { kind: 'text', name: 'Address', value: c => c.email?.join(', ') ?? c.host },
+          { kind: 'text', name: 'Address', exact: true, value: c => c.email?.join(', ') ?? c.host },
           { kind: 'text', name: 'Gets', value: kindsOf, extra: true },
           { kind: 'status', name: 'State', value: health, width: 120 },
           {
@@ -512,11 +513,12 @@ function Silences({ all }: { all: All }) {
           {
             kind: 'name',
             name: 'What',
+            words: true,
             value: s =>
               `${all.rules.find(r => r.name === s.rule)?.title ?? 'All rules'}, ${s.network || 'all networks'}`,
           },
           { kind: 'time', name: 'Until', value: s => s.until },
-          { kind: 'text', name: 'By', value: s => s.by, extra: true },
+          { kind: 'text', name: 'By', exact: true, value: s => s.by, extra: true },
           {
             kind: 'actions',
             name: 'Actions',

@@ -75,7 +75,7 @@ export function Incidents({ n }: PageProps) {
               </EmptyState>
             }
             columns={[
-              { kind: 'name', name: 'What', value: names },
+              { kind: 'name', name: 'What', words: true, value: names },
               { kind: 'status', name: 'State', value: stateOf, width: 150 },
               { kind: 'time', name: 'Began', value: i => i.beganAt },
               { kind: 'text', name: 'Writes', value: writes },

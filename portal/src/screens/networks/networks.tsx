@@ -10,6 +10,7 @@ import {
   EmptyState,
   Icon,
   Loading,
+  Name,
   Panel,
   ProblemView,
   Search,
@@ -67,15 +68,18 @@ export function Networks() {
     .flatMap(n => [...attention(n), ...openVotes(n)].map(a => ({ n, a })))
     .filter(({ a }) => a.kind !== 'HistoryErased') // it never ends
   const tasks = waits.map(w => w.a)
-  const refusal = q.error instanceof Problem && q.error.status === 403 ? 'Needs a role.' : q.data?.refused.write
+  const hasNoRole = q.error instanceof Problem && q.error.status === 403
+  const refusal = q.data?.refused.write
   return (
     <>
       <Title
         actions={
-          <CreateLink href="/networks/new" why={refusal}>
-            <Icon name="add" />
-            Create network
-          </CreateLink>
+          !hasNoRole && (
+            <CreateLink href="/networks/new" why={refusal}>
+              <Icon name="add" />
+              Create network
+            </CreateLink>
+          )
         }
       >
         Networks
@@ -106,7 +110,10 @@ export function Networks() {
               <li key={taskKey(tasks, i)}>
                 <TaskGlyph task={a} />
                 <span className="body">
-                  <b>{n.name}:</b> {a.text}
+                  <b>
+                    <Name>{n.name}</Name>:
+                  </b>{' '}
+                  {a.text}
                 </span>
                 {a.to && <Link href={a.to}>{a.action}</Link>}
               </li>
@@ -147,6 +154,7 @@ export function Networks() {
                 {
                   kind: 'text',
                   name: 'Group',
+                  exact: true,
                   value: n => n.group,
                   extra: true,
                   hidden: new Set(all.map(n => n.group)).size < 2,

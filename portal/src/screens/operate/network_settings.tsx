@@ -11,6 +11,7 @@ import {
   EmptyState,
   Facts,
   Loading,
+  Name,
   Panel,
   ProblemView,
   Table,
@@ -139,6 +140,7 @@ export function NetworkSettings({ n }: PageProps) {
               {
                 kind: 'name',
                 name: 'Operation',
+                words: true,
                 value: o => kindWords(o.kind),
                 cell: o => o.error && <div className="small error">{o.error.message}</div>,
               },
@@ -151,7 +153,7 @@ export function NetworkSettings({ n }: PageProps) {
                 cell: o => (took(o) === undefined ? '–' : duration(took(o)!)),
                 extra: true,
               },
-              { kind: 'text', name: 'By', value: o => nameOf(o.requestedBy), extra: true },
+              { kind: 'text', name: 'By', exact: true, value: o => nameOf(o.requestedBy), extra: true },
             ]}
           />
         )}
@@ -163,7 +165,9 @@ export function NetworkSettings({ n }: PageProps) {
 const Setting = ({ name, text, children }: { name: string; text: string; children: ReactNode }) => (
   <li>
     <div className="body">
-      <b>{name}</b>
+      <b>
+        <Name>{name}</Name>
+      </b>
       <div className="muted">{text}</div>
     </div>
     {children}

@@ -86,6 +86,7 @@ export function Nodes({ n }: PageProps) {
             {
               kind: 'name',
               name: 'Node',
+              words: true,
               value: s => `Node ${s.ordinal}`,
               cell: s => (s.reason && s.health !== 'Ok' ? <div className="small muted">{s.reason}</div> : null),
               width: 130,
@@ -106,11 +107,12 @@ export function Nodes({ n }: PageProps) {
                   '–'
                 ),
             },
-            { kind: 'text', name: 'Zone', value: s => s.zone, hidden: shown.every(s => !s.zone) },
+            { kind: 'text', name: 'Zone', exact: true, value: s => s.zone, hidden: shown.every(s => !s.zone) },
             { kind: 'identifier', name: 'Node ID', value: s => s.nodeId, folded: true },
             {
               kind: 'text',
               name: 'Address',
+              exact: true,
               cell: s => <span className="mono">{s.address || '–'}</span>,
               width: 150,
               extra: true,

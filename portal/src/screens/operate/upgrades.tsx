@@ -149,7 +149,7 @@ export function Upgrades({ n }: PageProps) {
             href={o => `/operations/${o.id}`}
             empty={<EmptyState slim>This network has never been upgraded.</EmptyState>}
             columns={[
-              { kind: 'name', name: 'Upgrade', value: () => 'Upgrade' },
+              { kind: 'name', name: 'Upgrade', words: true, value: () => 'Upgrade' },
               {
                 kind: 'status',
                 name: 'State',
@@ -159,7 +159,7 @@ export function Upgrades({ n }: PageProps) {
                 ],
               },
               { kind: 'time', name: 'Started', value: o => o.startedAt },
-              { kind: 'text', name: 'By', value: o => nameOf(o.requestedBy), extra: true },
+              { kind: 'text', name: 'By', exact: true, value: o => nameOf(o.requestedBy), extra: true },
             ]}
           />
         )}

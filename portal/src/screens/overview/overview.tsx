@@ -4,7 +4,7 @@ import { Link, Redirect, useSearch } from 'wouter'
 import { lazyPage } from '../../app/lazy'
 import type { PageProps } from '../../network/page'
 import { ready, readyWords, stale, stateOf } from '../../network/state'
-import { Badge, Time, Title } from '../../ui/ui'
+import { Badge, Name, Time, Title } from '../../ui/ui'
 import { Numbers } from './numbers'
 import { Tasks } from './tasks'
 
@@ -35,7 +35,7 @@ export function Overview({ n, trust, old }: PageProps & { old: boolean }) {
   return (
     <>
       <Title crumb={<Link href="/networks">Networks</Link>} state={<Badge tone={tone}>{word}</Badge>} lead={lead}>
-        {n.name}
+        <Name>{n.name}</Name>
       </Title>
       <Suspense>{up && proven && <Renewals n={n} />}</Suspense>
       <Numbers n={n} old={old} />

@@ -5,7 +5,7 @@ import { expect, test, vi } from 'vitest'
 import type { PageProps } from '../../network/page'
 import { Tasks } from './tasks'
 
-vi.mock('wouter', () => ({ Link: 'a' }))
+vi.mock('wouter', () => ({ Link: 'a', useRoute: () => [] }))
 vi.mock('../../app/lazy', () => ({ lazyPage: () => (p: { otherwise: ReactNode }) => p.otherwise }))
 
 const page = {

@@ -24,6 +24,7 @@ import { linesOf, tasksQuery } from '../../network/todo'
 import { needsReview } from '../../network/trust'
 import { useFileState } from '../../trust/upkeep'
 import { Glyph, Loading, Panel, ReadState, plain } from '../../ui/ui'
+import { useVote } from '../../network/voter'
 
 const Checklist = lazyPage(() => import('../../start/checklist'), 'Checklist')
 
@@ -103,7 +104,8 @@ export function Tasks({ n, trust, old }: PageProps & { old: boolean }) {
   const tasks = useQuery({ ...tasksQuery(n.name), enabled: up })
   const members = useMembers(n.name)
   // Which tasks are the user's depends on the keys in this browser.
-  const lines = tasks.data && members.loaded ? linesOf(n.name, tasks.data, members.held) : []
+  const { mayVote } = useVote()
+  const lines = tasks.data && members.loaded ? linesOf(n.name, tasks.data, members.held, mayVote) : []
   const file = useFileState({ n, trust })
   const hidden = lines.filter(l => l.proposal).slice(PROPOSALS_MAX)
   const margins = useQuery({ ...marginsQuery(n.name), enabled: up, refetchInterval: 30e3 })

@@ -13,7 +13,7 @@ import { ConfirmYourself } from '../../trust/identity_changed'
 import { otherNetworks } from '../../trust/share'
 import type { Consent } from '../../trust/tasks'
 import { useDerived } from '../../ui/derived'
-import { Button, Cli, Drop, Facts, Hash, Mark, Panel, ProblemView, plain } from '../../ui/ui'
+import { Button, Cli, Drop, Facts, Hash, Mark, Name, Panel, ProblemView } from '../../ui/ui'
 import { readBase64 } from '../../verify/chosen_file'
 import { Doubts, Refusal, isAnswered } from './doubts'
 import { ShareExposure, SharedKey, Statement, UncomparedPin } from './share_check'
@@ -116,7 +116,7 @@ function ApproveAs({ n, by, review, disabled }: { n: Props['n']; by: Held; revie
       {unlocking.field('Approve', disabled || why ? undefined : approve)}
       <div className="row">
         <Button kind="primary" why={why} disabled={disabled} onPress={approve}>
-          Approve as {plain(by.label)}
+          Approve as <Name>{by.label}</Name>
         </Button>
       </div>
     </>

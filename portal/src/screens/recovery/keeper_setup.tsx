@@ -11,7 +11,7 @@ import type { Held } from '../../crypto/keys'
 import { handOverKeeper } from '../../signing/keeper'
 import { OwnPortal } from '../../signing/own_portal'
 import { ProblemView } from '../../ui/states'
-import { Button, Cli, Dialog, Field, download, plain } from '../../ui/ui'
+import { Button, Cli, Dialog, Field, Name, download } from '../../ui/ui'
 
 interface Props {
   n: api.Network
@@ -91,7 +91,7 @@ function HandOver(p: { network: string; own: Held; hardware: boolean; setUp: com
       {p.hardware && <OwnPortal next="make the file there" />}
       {!p.own.lock && (
         <p className="prose s-attention">
-          The key of {plain(p.own.label)} has no passphrase yet.{' '}
+          The key of <Name>{p.own.label}</Name> has no passphrase yet.{' '}
           <Link href={`/keys?save=${p.own.memberId}`}>Give it one under Keys</Link>.
         </p>
       )}

@@ -17,7 +17,7 @@ export function LostNodes({ n, why }: { n: api.Network; why: string }) {
           rows={nodes}
           id={s => String(s.ordinal)}
           columns={[
-            { kind: 'name', name: 'Node', value: s => `Node ${s.ordinal}`, width: 110 },
+            { kind: 'name', name: 'Node', words: true, value: s => `Node ${s.ordinal}`, width: 110 },
             {
               kind: 'status',
               name: 'State',

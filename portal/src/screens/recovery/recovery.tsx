@@ -35,6 +35,7 @@ import { cannotOpen, outage, quorumLost } from '../../network/state'
 import { Approve } from './approve'
 import { Keepers } from './keepers'
 import { ballotsOf, findDuplicate } from '../../network/votes'
+import { VoterButton } from '../../network/voter'
 
 export function Recovery({ n, trust, old }: PageProps & { old: boolean }) {
   const { held, members, loaded, error, retry } = useMembers(n.name)
@@ -137,9 +138,9 @@ export function Recovery({ n, trust, old }: PageProps & { old: boolean }) {
           holders={holders}
           action={
             changed ? undefined : next?.act === 'propose' ? (
-              <Button why={n.refused?.govern} kind="primary" onPress={() => setProposing(opening.data!.intent)}>
+              <VoterButton kind="primary" onPress={() => setProposing(opening.data!.intent)}>
                 Propose to open the service
-              </Button>
+              </VoterButton>
             ) : next?.act === 'vote' ? (
               <Link className="button primary" href={at(opening.data!.proposal!.proposalId)}>
                 Review and vote

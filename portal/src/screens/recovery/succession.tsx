@@ -25,6 +25,7 @@ import {
   Hash,
   Loading,
   Mark,
+  Name,
   Notice,
   Panel,
   ProblemView,
@@ -101,7 +102,7 @@ export function Succession({ n, trust, pin, held }: PageProps & { pin: Pin; held
                   why={n.refused?.govern}
                   onPress={() => setSigning({ key, pin })}
                 >
-                  Approve as {plain(key.label)}
+                  Approve as <Name>{key.label}</Name>
                 </Button>
               ))}
             </div>

@@ -15,7 +15,7 @@ import { signMembers } from '../../trust/sign'
 import { run } from '../../trust/tasks'
 import { useFileState } from '../../trust/upkeep'
 import { useDerived } from '../../ui/derived'
-import { Button, Dialog, Drop, Facts, Loading, Notice, Panel, ProblemView, dateTime, plain } from '../../ui/ui'
+import { Button, Dialog, Drop, Facts, Loading, Name, Notice, Panel, ProblemView, dateTime, plain } from '../../ui/ui'
 import { readBase64 } from '../../verify/chosen_file'
 import { sentence } from '../../verify/steps'
 
@@ -165,7 +165,7 @@ function Review(props: { pin: Pin; asked: boolean; onClose: () => void }) {
               act.mutate(() => askToUnlock(key).then(() => signMembers(pin.network, key, value!.status.members_digest)))
             }
           >
-            Sign as {plain(key.label)}
+            Sign as <Name>{key.label}</Name>
           </Button>
         ))}
       </div>

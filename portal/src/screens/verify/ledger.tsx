@@ -80,6 +80,7 @@ export function LedgerPage({ n, trust, txid }: PageProps & { txid?: string }) {
                 {
                   kind: 'text',
                   name: 'File',
+                  exact: true,
                   width: 250,
                   cell: c => (
                     <Button
