@@ -28,7 +28,7 @@ test('words are shown, digits are folded, and neither is translated', () => {
   const code = createElement(CheckCode, { keys: '274e 9e71', service: '0123456789abcdef'.repeat(4) })
   const [shown, folded] = renderToStaticMarkup(code).split('<details>')
   const untranslated = [...shown!.matchAll(/translate="no"[^>]*>(.*?)<\/p>/g)]
-  expect(untranslated.map(([, words]) => words!.replace(/<.*?>/g, '').trim())).toEqual([
+  expect(untranslated.map(([, words]) => words)).toEqual([
     'chef insane organ',
     'abuse boss fly battle rubber wasp afraid hamster grow',
   ])

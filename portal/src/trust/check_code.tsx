@@ -14,9 +14,7 @@ const Words = ({ label, digits }: { label: string; digits: string }) => (
   <div>
     <p className="small">{label}</p>
     <p className="check-words" translate="no" lang="en">
-      {wordsOf(digits).map((word, i) => (
-        <span key={i}>{`${word} `}</span>
-      ))}
+      {wordsOf(digits).join(' ')}
     </p>
   </div>
 )
