@@ -47,8 +47,8 @@ const wordsMax = {
   'sample of four-eyes': 105,
   'sample of shared-risk': 155,
   'sample of registry': 70,
-  'accepted sample of four-eyes': 160,
-  'accepted sample of registry': 130,
+  'accepted sample of four-eyes': 170, // with two members
+  'accepted sample of registry': 150, // with three members
 }
 
 const signed = new Set() // kinds of messages whose dialog has its pictures

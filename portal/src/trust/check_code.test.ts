@@ -29,7 +29,7 @@ test('words are shown, digits are folded, and neither is translated', () => {
   const [shown, folded] = renderToStaticMarkup(code).split('<details>')
   const untranslated = [...shown!.matchAll(/translate="no"[^>]*>(.*?)<\/p>/g)]
   expect(untranslated.map(([, words]) => words)).toEqual([
-    'chef insane organ',
+    'chef insane ordinary',
     'abuse boss fly battle rubber wasp afraid hamster grow',
   ])
   expect(shown).not.toContain('274e')
