@@ -16,6 +16,6 @@
 // The package starts no goroutine. Authenticate may run in several
 // goroutines at once, also with one Cache.
 //
-// Reading order: authenticate.go, cert.go, cose.go, jwt.go, jwtkey.go,
+// Reading order: authenticate.go, cert.go, cose.go, jwt.go, jwtkey.go, jwtalg.go,
 // issuer.go, cache.go.
 package auth

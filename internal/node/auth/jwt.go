@@ -91,7 +91,7 @@ func (t *token) readHeader() error {
 		*f.into = *s
 	}
 	if _, known := tokenAlgorithms[t.alg]; !known {
-		return fmt.Errorf("JWT header does not follow schema: alg %q is not RS256, ES256, ES384 or ES512", t.alg)
+		return fmt.Errorf("JWT header does not follow schema: alg %q is not RS256, RS384, RS512, PS256, PS384, PS512, ES256, ES384, ES512 or EdDSA", t.alg)
 	}
 	// The issuer has made the token's validity depend on an extension, and nodes know none (RFC 7515 §4.1.11).
 	_, critical := fields["crit"]

@@ -149,7 +149,7 @@ func TestOnlyValidJWTsAreAccepted(t *testing.T) {
 		"exp as text":          {token: issue(t, es, head("ES256", "ec"), `{"iss":"https://a","exp":"1"}`), reason: "JWT payload is missing required field: exp is not a number of seconds since the epoch"},
 		"no exp":               {token: issue(t, es, head("ES256", "ec"), `{"iss":"https://a","EXP":9999999999}`), reason: "JWT payload is missing required field: exp"},
 		"no iss":               {token: issue(t, es, head("ES256", "ec"), `{"exp":9999999999}`), reason: "JWT payload is missing required field: iss"},
-		"alg none":             {token: b64([]byte(head("none", "ec"))) + "." + b64([]byte(body(""))) + ".", reason: `JWT header does not follow schema: alg "none" is not RS256, ES256, ES384 or ES512`},
+		"alg none":             {token: b64([]byte(head("none", "ec"))) + "." + b64([]byte(body(""))) + ".", reason: `JWT header does not follow schema: alg "none" is not RS256, RS384, RS512, PS256, PS384, PS512, ES256, ES384, ES512 or EdDSA`},
 		"critical header":      {token: issue(t, es, `{"alg":"ES256","kid":"ec","crit":["x"],"x":1}`, body("")), reason: "JWT header does not follow schema: critical headers (crit) are not supported"},
 		"no kid":               {token: issue(t, es, `{"alg":"ES256"}`, body("")), reason: "JWT header does not follow schema: missing kid"},
 		"payload an array":     {token: issue(t, es, head("ES256", "ec"), `[]`), reason: "JWT header or payload is not an object"},

@@ -2,14 +2,9 @@ package auth
 
 import (
 	"bytes"
-	"crypto"
-	"crypto/ecdsa"
-	"crypto/elliptic"
-	"crypto/rsa"
 	"crypto/x509"
 	"encoding/json"
 	"fmt"
-	"math/big"
 	"slices"
 	"strings"
 
@@ -80,6 +75,10 @@ func (a *attempt) tryJWT() (*app.Caller, *refusal, error) {
 	}
 	verified := false
 	for _, key := range keys {
+		if !mayVerify(key, t.alg) {
+			add("Key %s is not for the algorithm %s: its issuer or the members name a key's algorithm in the property alg", t.kid, t.alg)
+			continue
+		}
 		if known == nil || !bytes.Equal(known.key, key.PublicKey) {
 			if !t.verify(key.PublicKey) {
 				add("Signature verification failed")
@@ -154,45 +153,4 @@ func (a *attempt) signingKeys(kid string, row []byte) ([]tables.JWTKey, *refusal
 		})
 	}
 	return keys, nil, nil
-}
-
-// rsaBitsMax is the maximum size of an RSA key that signs tokens, in bits. Larger keys need
-// too much time.
-const rsaBitsMax = 16384
-
-// tokenAlgorithms has the algorithms that tokens may name. RSA has no curve.
-var tokenAlgorithms = map[string]struct {
-	hash  crypto.Hash
-	curve elliptic.Curve
-}{
-	"RS256": {crypto.SHA256, nil},
-	"ES256": {crypto.SHA256, elliptic.P256()},
-	"ES384": {crypto.SHA384, elliptic.P384()},
-	"ES512": {crypto.SHA512, elliptic.P521()},
-}
-
-// verify checks the signature: RS256 is PKCS #1 v1.5, the others are r‖s (RFC 7518
-// §3). The algorithm must match the type of the key, so that a token cannot choose it.
-func (t *token) verify(spki []byte) bool {
-	key, err := x509.ParsePKIXPublicKey(spki)
-	if err != nil {
-		return false
-	}
-	alg := tokenAlgorithms[t.alg]
-	h := alg.hash.New()
-	h.Write([]byte(t.signed))
-	digest := h.Sum(nil)
-	switch key := key.(type) {
-	case *rsa.PublicKey:
-		return t.alg == "RS256" && key.N.BitLen() <= rsaBitsMax && rsa.VerifyPKCS1v15(key, crypto.SHA256, digest, t.signature) == nil
-	case *ecdsa.PublicKey:
-		size := (key.Params().BitSize + 7) / 8
-		if key.Curve != alg.curve || len(t.signature) != 2*size {
-			return false
-		}
-		r, s := new(big.Int).SetBytes(t.signature[:size]), new(big.Int).SetBytes(t.signature[size:])
-		return ecdsa.Verify(key, digest, r, s)
-	default:
-		return false
-	}
 }

@@ -2,7 +2,9 @@ package gov
 
 import (
 	"bytes"
+	"context"
 	"crypto/ecdsa"
+	"crypto/ed25519"
 	"crypto/elliptic"
 	"crypto/rsa"
 	"crypto/x509"
@@ -39,7 +41,8 @@ type webKey struct {
 	Ops any `json:"key_ops"`
 	Alg any `json:"alg"`
 
-	malformed error // set if a field has the wrong type; the other fields are still valid
+	malformed      error // set if a field has the wrong type; the other fields are still valid
+	ignoresEd25519 bool  // see WithoutKeyAlgorithms
 }
 
 // keySet has an issuer's keys by key ID.
@@ -99,14 +102,29 @@ func (k *webKey) fetched(issuer, constraint string) (key tables.JWTKey, err erro
 	if k.Issuer = nil; whose != "" {
 		k.Issuer = &whose
 	}
-	return k.signingKey(issuer)
+	key, err = k.signingKey(issuer)
+	if k.KTY == "RSA" && (k.Alg == nil || k.Alg == "") { // members cannot add an algorithm to a fetched key
+		key.Alg = tables.AnyAlg
+	}
+	return key, err
+}
+
+type withoutKeyAlgorithmsKey struct{}
+
+// WithoutKeyAlgorithms returns a context in which proposals ignore the property alg of a token issuer's key, and Ed25519 keys.
+// CCF and nodes up to 0.5.0 did so, and an audit must be able to repeat their transactions. A node never uses it.
+func WithoutKeyAlgorithms(ctx context.Context) context.Context {
+	return context.WithValue(ctx, withoutKeyAlgorithmsKey{}, true)
 }
 
 // setSigningKeys replaces an issuer's keys with a JSON web key set that members chose. Keys
 // of an unknown type are ignored. A faulty key of a known type makes the whole set invalid,
 // because members can correct it.
-func setSigningKeys(tx app.Tx, issuer string, jwks json.RawMessage) error {
+func setSigningKeys(ctx context.Context, tx app.Tx, issuer string, jwks json.RawMessage) error {
 	keys, _, err := readKeySet(issuer, jwks, func(k *webKey) (tables.JWTKey, error) {
+		if ctx.Value(withoutKeyAlgorithmsKey{}) != nil {
+			k.Alg, k.ignoresEd25519 = nil, true
+		}
 		key, err := k.signingKey(issuer)
 		if kind, ok := k.KTY.(string); err != nil && ok && kind != "RSA" && kind != "EC" {
 			err = unusedKey{err}
@@ -190,7 +208,13 @@ func (k *webKey) signingKey(issuer string) (key tables.JWTKey, err error) {
 			return key, fmt.Errorf("JWKS kid %s with issuer constraint %s fails validation against issuer %s", k.KID, constraint, issuer)
 		}
 	}
-	return tables.JWTKey{Issuer: issuer, PublicKey: spki, Constraint: constraint}, nil
+	key = tables.JWTKey{Issuer: issuer, PublicKey: spki, Constraint: constraint}
+	// The row of a key for RS256 stays as CCF and earlier releases write it, so that their audits accept it.
+	alg, _ := k.Alg.(string)
+	if auth.IsRSA(alg) && alg != auth.DefaultRSA {
+		key.Alg = alg
+	}
+	return key, nil
 }
 
 // putKeySet replaces the keys of an issuer. It does not write unchanged rows, and keeps the
@@ -220,7 +244,7 @@ func putKey(tx app.Tx, kid string, key tables.JWTKey) error {
 	switch {
 	case i < 0:
 		keys = append(keys, key)
-	case keys[i].Constraint == key.Constraint && bytes.Equal(keys[i].PublicKey, key.PublicKey):
+	case keys[i].Alg == key.Alg && keys[i].Constraint == key.Constraint && bytes.Equal(keys[i].PublicKey, key.PublicKey):
 		return nil
 	default:
 		keys[i] = key
@@ -292,7 +316,7 @@ func mayConstrain(issuer, constraint string) bool {
 	return want != "" && (from == want || strings.HasSuffix(from, "."+want) || auth.EntraSigns(from, want))
 }
 
-// publicKey returns the DER SPKI of the key. It uses n and e, or else x and y, or else the
+// publicKey returns the DER SPKI of the key. It uses n and e, or else the point of a curve, or else the
 // first certificate.
 func (k *webKey) publicKey() ([]byte, error) {
 	switch {
@@ -300,6 +324,12 @@ func (k *webKey) publicKey() ([]byte, error) {
 		return k.rsaKey()
 	case k.X != "" && k.Y != "" && k.Crv != "":
 		return k.ecKey()
+	case k.KTY == "OKP" && k.Crv == "Ed25519" && !k.ignoresEd25519:
+		x, err := base64URL(k.X)
+		if err != nil || len(x) != ed25519.PublicKeySize {
+			return nil, fmt.Errorf("x must have %d bytes in base64url", ed25519.PublicKeySize)
+		}
+		return x509.MarshalPKIXPublicKey(ed25519.PublicKey(x))
 	case len(k.X5C) > 0:
 		der, err := base64.StdEncoding.DecodeString(k.X5C[0])
 		if err != nil {
@@ -311,7 +341,7 @@ func (k *webKey) publicKey() ([]byte, error) {
 		}
 		return cert.RawSubjectPublicKeyInfo, nil
 	default:
-		return nil, errors.New("it has neither an RSA or EC public key nor x5c")
+		return nil, errors.New("it has neither an RSA, EC or Ed25519 public key nor x5c")
 	}
 }
 

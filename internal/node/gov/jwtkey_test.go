@@ -62,10 +62,10 @@ func TestSigningKeysAreStoredPerIssuer(t *testing.T) {
 			t.Errorf("%s (-want +got):\n%s", what, diff)
 		}
 	}
-	check("two issuers", setSigningKeys(tx, "https://a", jwks(rsaJWK("1", ""), `{"kid":"2",`+point+`}`)), "1 https://a", "2 https://a")
-	check("same kid", setSigningKeys(tx, "https://x.b.org", jwks(rsaJWK("1", `,"issuer":"https://b.org/{tenantid}"`))),
+	check("two issuers", setSigningKeys(t.Context(), tx, "https://a", jwks(rsaJWK("1", ""), `{"kid":"2",`+point+`}`)), "1 https://a", "2 https://a")
+	check("same kid", setSigningKeys(t.Context(), tx, "https://x.b.org", jwks(rsaJWK("1", `,"issuer":"https://b.org/{tenantid}"`))),
 		"1 https://a", "1 https://x.b.org https://b.org/{tenantid}", "2 https://a")
-	check("replace", setSigningKeys(tx, "https://a", jwks(rsaJWK("3", ""), `{"kid":"1",`+point+`}`)),
+	check("replace", setSigningKeys(t.Context(), tx, "https://a", jwks(rsaJWK("3", ""), `{"kid":"1",`+point+`}`)),
 		"1 https://a", "1 https://x.b.org https://b.org/{tenantid}", "3 https://a")
 
 	// The same again writes nothing.
@@ -74,7 +74,7 @@ func TestSigningKeysAreStoredPerIssuer(t *testing.T) {
 	}
 	tx.Release()
 	tx = store.Begin()
-	check("again", setSigningKeys(tx, "https://a", jwks(rsaJWK("3", ""), `{"kid":"1",`+point+`}`)),
+	check("again", setSigningKeys(t.Context(), tx, "https://a", jwks(rsaJWK("3", ""), `{"kid":"1",`+point+`}`)),
 		"1 https://a", "1 https://x.b.org https://b.org/{tenantid}", "3 https://a")
 	if tx.Written() {
 		t.Error("wrote what was there")
@@ -98,12 +98,12 @@ func TestSigningKeysAreStoredPerIssuer(t *testing.T) {
 		t.Fatal(err)
 	}
 	x5c := `{"kty":"RSA","kid":"c","x5c":["` + base64.StdEncoding.EncodeToString(who.CertDER) + `"]}`
-	check("certificate", setSigningKeys(tx, "https://x.b.org", jwks(x5c)), "c https://x.b.org")
+	check("certificate", setSigningKeys(t.Context(), tx, "https://x.b.org", jwks(x5c)), "c https://x.b.org")
 }
 
 // A set may hold keys that are not known here (RFC 7517 §5).
 var (
-	okp    = `{"kty":"OKP","crv":"Ed25519","kid":"1","x":"11qYAYKxCrfVS_7TyWQHOg7hcvPapiMlrwIaaPcHURo"}`
+	okp    = `{"kty":"OKP","crv":"X25519","kid":"1","x":"11qYAYKxCrfVS_7TyWQHOg7hcvPapiMlrwIaaPcHURo"}`
 	future = `{"kty":"ML-DSA","pub":"AQ","n":5}`
 )
 
@@ -114,7 +114,7 @@ func TestUnknownKeyTypes(t *testing.T) {
 	set := jwks(okp, future, rsaJWK("1", ""), `{"kid":"2",`+point+`}`)
 	want := []string{"1 https://a", "2 https://a"}
 	for name, put := range map[string]func(json.RawMessage) error{
-		"members'": func(set json.RawMessage) error { return setSigningKeys(tx, "https://a", set) },
+		"members'": func(set json.RawMessage) error { return setSigningKeys(t.Context(), tx, "https://a", set) },
 		"fetched":  func(set json.RawMessage) error { return RefreshSigningKeys(tx, "https://a", "", set) },
 	} {
 		if err := put(set); err != nil {
@@ -210,7 +210,7 @@ func TestSigningKeysRefused(t *testing.T) {
 		"no keys":            {`{"keys":[]}`, "has no keys"},
 		"keys no list":       {`{"keys":3}`, "JWKS of issuer"},
 		"no kid":             {string(jwks(`{"n":"AQAB","e":"AQAB"}`)), "Missing kid"},
-		"nothing in it":      {string(jwks(`{"kid":"1"}`)), "neither an RSA or EC public key nor x5c"},
+		"nothing in it":      {string(jwks(`{"kid":"1"}`)), "neither an RSA, EC or Ed25519 public key nor x5c"},
 		"other's constraint": {string(jwks(rsaJWK("1", `,"issuer":"https://b"`))), "fails validation against issuer https://a"},
 		"child's constraint": {string(jwks(rsaJWK("1", `,"issuer":"https://x.a"`))), "fails validation"},
 		"empty constraint":   {string(jwks(rsaJWK("1", `,"issuer":""`))), "fails validation"},
@@ -225,7 +225,7 @@ func TestSigningKeysRefused(t *testing.T) {
 		"no certificate":     {string(jwks(`{"kid":"1","x5c":["AQID"]}`)), "x5c: "},
 		"good before bad":    {string(jwks(rsaJWK("1", ""), `{"kid":"2"}`)), "JWKS kid 2: "},
 	} {
-		err := setSigningKeys(tx, "https://a", json.RawMessage(tc.jwks))
+		err := setSigningKeys(t.Context(), tx, "https://a", json.RawMessage(tc.jwks))
 		if err == nil || !strings.Contains(err.Error(), tc.want) {
 			t.Errorf("%s: got %v, want an error with %q", name, err, tc.want)
 		}
@@ -288,5 +288,30 @@ func TestRefreshSigningKeys(t *testing.T) {
 		if err == nil {
 			t.Errorf("%s: taken", name)
 		}
+	}
+}
+
+func TestRowOfAKeyHasItsAlgorithm(t *testing.T) {
+	ed := strings.Replace(okp, "X25519", "Ed25519", 1)
+	for _, c := range []struct{ key, voted, fetched string }{
+		{rsaJWK("1", `,"alg":"RS256"`), "", ""},
+		{rsaJWK("1", `,"alg":"PS256"`), "PS256", "PS256"},
+		{rsaJWK("1", `,"alg":"RS512"`), "RS512", "RS512"},
+		{rsaJWK("1", `,"alg":"any"`), "", ""},
+		{rsaJWK("1", ""), "", tables.AnyAlg},
+		{ed, "", ""},
+	} {
+		tx := kv.New().Begin()
+		tx.Put(tables.JWTIssuers, []byte("https://a"), []byte(`{"auto_refresh":true}`))
+		check := func(how string, stored error, want string) {
+			t.Helper()
+			keys, _, err := tables.GetJSON[[]tables.JWTKey](tx, tables.JWTSigningKeys, []byte("1"))
+			if stored != nil || err != nil || len(keys) != 1 || keys[0].Alg != want {
+				t.Errorf("%s, %s: got %v, %v, %v, want one key for %q", c.key, how, keys, stored, err, want)
+			}
+		}
+		check("voted", setSigningKeys(t.Context(), tx, "https://a", jwks(c.key)), c.voted)
+		check("fetched", RefreshSigningKeys(tx, "https://a", "", jwks(c.key)), c.fetched)
+		tx.Release()
 	}
 }

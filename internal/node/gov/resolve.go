@@ -1,6 +1,7 @@
 package gov
 
 import (
+	"context"
 	"encoding/json"
 	"fmt"
 	"time"
@@ -68,7 +69,7 @@ func (g *gov) resolve(c *app.Context, p *proposal, constitution script, fresh sy
 	checkHidden := guardHidden(c.Tx(), p.info.ProposerID, votes)
 	_, failure, err := g.call(c, run{
 		script: constitution, function: "apply", args: []any{string(p.body), p.id},
-		access: js.GovReadWrite, effects: g.effects(c.Tx()),
+		access: js.GovReadWrite, effects: g.effects(c.Context(), c.Tx()),
 	})
 	if err != nil {
 		return notRun(c, "Failed to apply()", err)
@@ -225,10 +226,10 @@ func DropOpen(tx app.Tx) error {
 
 // effects returns the node's effects, with this package's functions for JWT signing keys.
 // These only change tables.
-func (g *gov) effects(tx app.Tx) *js.Effects {
+func (g *gov) effects(ctx context.Context, tx app.Tx) *js.Effects {
 	e := *g.node.Effects(tx)
 	e.SetJWTPublicSigningKeys = func(issuer string, _, jwks json.RawMessage) error {
-		return setSigningKeys(tx, issuer, jwks)
+		return setSigningKeys(ctx, tx, issuer, jwks)
 	}
 	e.RemoveJWTPublicSigningKeys = func(issuer string) error { return removeSigningKeys(tx, issuer) }
 	return &e

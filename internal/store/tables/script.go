@@ -78,10 +78,15 @@ func (i *JWTIssuer) UnmarshalJSON(b []byte) error {
 
 // JWTKey is one element of a row of JWTSigningKeys.
 type JWTKey struct {
+	// only Synod: the one algorithm of an RSA key, or "any". Without it, an RSA key verifies only RS256
+	Alg        string `json:"alg,omitempty"`
 	Constraint string `json:"constraint,omitempty"` // issuer that tokens with this key must name
 	Issuer     string `json:"issuer"`
 	PublicKey  Bytes  `json:"public_key"` // DER SPKI
 }
+
+// AnyAlg is the JWTKey.Alg of an RSA key for which its issuer has published no algorithm.
+const AnyAlg = "any"
 
 // JWTCert is one element of a row of JWTSigningCerts.
 type JWTCert struct {

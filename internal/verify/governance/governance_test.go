@@ -516,6 +516,29 @@ actions.set("twice", new Action(() => {}, async ({ table, refuse }) => {
 	}
 }
 
+// Nodes up to 0.5.0 stored no algorithm and no Ed25519 key. Their ledgers must pass an audit too.
+func TestKeysOfIssuersAreAcceptedAsEitherReleaseStoresThem(t *testing.T) {
+	tier.Check(t)
+	keys := []any{
+		map[string]any{"kty": "RSA", "kid": "rsa", "alg": "PS256", "n": strings.Repeat("____", 86), "e": "AQAB"},
+		map[string]any{"kty": "OKP", "kid": "ed", "crv": "Ed25519", "x": "11qYAYKxCrfVS_7TyWQHOg7hcvPapiMlrwIaaPcHURo"},
+	}
+	s := newService(t, defaultConstitution())
+	for _, earlier := range []bool{true, false} {
+		s.noAlgs = earlier
+		s.pass(s.members[:2], "set_jwt_issuer", map[string]any{"issuer": "https://a.example", "jwks": map[string]any{"keys": keys}})
+		tx := s.store.Begin()
+		row, _ := tx.Get(tables.JWTSigningKeys, []byte("rsa"))
+		if strings.Contains(string(row), `"alg"`) == earlier || tx.Has(tables.JWTSigningKeys, []byte("ed")) == earlier {
+			t.Errorf("earlier release %v: got %s, among %d keys", earlier, row, tx.Len(tables.JWTSigningKeys))
+		}
+		tx.Release()
+	}
+	if r := s.replay(); len(r.Findings) != 0 {
+		t.Errorf("findings %+v", r.Findings)
+	}
+}
+
 // Such a constitution worked up to 0.3.0. If members could not replace it, they could never decide again.
 func TestConstitutionThatLosesARejectionCanBeReplaced(t *testing.T) {
 	tier.Check(t)

@@ -13,6 +13,7 @@ import (
 	"synod/app"
 	"synod/internal/base/reason"
 	"synod/internal/base/sha256hex"
+	"synod/internal/node/gov"
 	"synod/internal/script/js"
 	"synod/internal/store/kv"
 	"synod/internal/store/tables"
@@ -198,10 +199,15 @@ func (t *transaction) rerun(s *signed, path string, params []app.Param) tables.P
 	signedAt := time.Unix(int64(min(s.header.CreatedAt, 1<<40)), 0) //nolint:gosec // bounded
 	ctx := t.ctx
 	a := t.attempt(ctx, s, path, params, signedAt)
-	if a.mismatches() > 0 {
-		// Nodes up to 0.3.0 did not run the jobs that a script left, and an entry does not name its node's release.
-		oldRules := js.WithoutPendingJobs(ctx)
-		if old := t.attempt(oldRules, s, path, params, signedAt); old.mismatches() < a.mismatches() {
+	// An entry does not name its node's release. Nodes up to 0.5.0 did not store the algorithm of a token
+	// issuer's key, and nodes up to 0.3.0 also did not run the jobs that a script left.
+	upTo050 := gov.WithoutKeyAlgorithms(ctx)
+	for _, oldRules := range []context.Context{upTo050, js.WithoutPendingJobs(upTo050)} {
+		if a.mismatches() == 0 {
+			break
+		}
+		old := t.attempt(oldRules, s, path, params, signedAt)
+		if old.mismatches() < a.mismatches() {
 			ctx, a = oldRules, old
 		}
 	}

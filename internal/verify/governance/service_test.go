@@ -40,6 +40,7 @@ type service struct {
 	cert    string
 	now     uint64
 	old     bool // scripts run as on a node of 0.3.0
+	noAlgs  bool // the keys of token issuers are stored as on a node of 0.5.0
 }
 
 type member struct {
@@ -345,6 +346,9 @@ func (s *service) handle(m *member, raw []byte) (*kv.Tx, *app.Context) {
 	ctx := s.t.Context()
 	if s.old {
 		ctx = js.WithoutPendingJobs(ctx)
+	}
+	if s.noAlgs {
+		ctx = gov.WithoutKeyAlgorithms(ctx)
 	}
 	c := app.NewContext(ctx, &app.Request{Method: "POST", Path: path, Query: "api-version=2024-07-01"}, tx, s.app[path], params)
 	c.Caller = (&signed{m.id, msg, h, raw}).caller()

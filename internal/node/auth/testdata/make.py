@@ -1,4 +1,7 @@
-"""Makes curves.json: for each curve a token by PyJWT, and governance messages by cbor2 and OpenSSL."""
+"""Makes curves.json: for each curve a token by PyJWT, and governance messages by cbor2 and OpenSSL.
+
+algorithms.json has PyJWT's tokens for the other algorithms.
+"""
 
 import base64
 import datetime
@@ -8,7 +11,7 @@ import cbor2
 import jwt
 from cryptography import x509
 from cryptography.hazmat.primitives import hashes, serialization
-from cryptography.hazmat.primitives.asymmetric import ec, utils
+from cryptography.hazmat.primitives.asymmetric import ec, ed25519, rsa, utils
 
 
 def message(key, digest, alg):
@@ -35,5 +38,21 @@ with open("curves.json", "w") as f:
         entry(ec.SECP256R1(), hashes.SHA256(), -9, -51),
         entry(ec.SECP384R1(), hashes.SHA384(), -51, -52),
         entry(ec.SECP521R1(), hashes.SHA512(), -52, -9),
+    ], f, indent=1)
+    f.write("\n")
+
+
+def tokens(key, algorithms):
+    spki = key.public_key().public_bytes(serialization.Encoding.DER, serialization.PublicFormat.SubjectPublicKeyInfo)
+    return {
+        "key": base64.b64encode(spki).decode(),
+        "tokens": {alg: jwt.encode({"iss": "i", "exp": 9999999999}, key, alg, {"kid": "k"}) for alg in algorithms},
+    }
+
+
+with open("algorithms.json", "w") as f:
+    json.dump([
+        tokens(rsa.generate_private_key(65537, 2048), ["RS256", "RS384", "RS512", "PS256", "PS384", "PS512"]),
+        tokens(ed25519.Ed25519PrivateKey.generate(), ["EdDSA"]),
     ], f, indent=1)
     f.write("\n")
