@@ -84,7 +84,7 @@ func Check(ctx context.Context, env *command.Env, cl *client.Client, address str
 	if !checked.CodeCompared && !want.Policy.NamesCode() && activation.ClaimsHardware(ctx, cl) {
 		command.Warn(env, codeNotNamed)
 	}
-	showReaders(ctx, env, cl, want.Members)
+	showReaders(env, activation.Readers(ctx, cl, checked.Sealing), want.Members)
 	return checked, nil
 }
 
@@ -110,8 +110,7 @@ func Report(env *command.Env, result *charter.Result) error {
 }
 
 // showReaders says who holds shares, how many open the data, and who ever could.
-func showReaders(ctx context.Context, env *command.Env, cl *client.Client, members []charter.Own) {
-	answer := activation.Readers(ctx, cl)
+func showReaders(env *command.Env, answer *readers.Answer, members []charter.Own) {
 	fmt.Fprint(env.Stderr, answer.Text(readers.TopicShares, readers.TopicOperator))
 	for _, key := range answer.Keys {
 		for _, m := range members {

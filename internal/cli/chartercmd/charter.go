@@ -11,6 +11,7 @@ import (
 	"synod/internal/cli/activate"
 	"synod/internal/cli/command"
 	"synod/internal/consortium/charter"
+	"synod/internal/consortium/readers"
 	"synod/internal/member/activation"
 	"synod/internal/store/tables"
 )
@@ -76,7 +77,12 @@ func newShow(env *command.Env) *cobra.Command {
 		if p.WantsJSON() {
 			return p.JSON(parsed)
 		}
-		return show(p, parsed)
+		err = show(p, parsed)
+		sealed := parsed.SealedDisks()
+		if sealed != "" { // scripts know the lines of standard output
+			fmt.Fprintf(env.Stderr, "%s\n  %s\n", readers.Question, sealed)
+		}
+		return err
 	}
 	return c
 }

@@ -103,6 +103,7 @@ func round(in *Input) (result *Result, need []string, err error) {
 		}
 	}
 	c.conclude()
+	c.result.Sealing = c.expectedSealing()
 	return &c.result, nil, nil
 }
 

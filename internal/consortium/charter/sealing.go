@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"synod/internal/base/reboot"
+	"synod/internal/consortium/readers"
 	"synod/internal/crypto/attest"
 	"synod/internal/store/tables"
 	"synod/internal/trust/evidence"
@@ -40,4 +41,29 @@ func (c *check) compareSealing() {
 	case c.state.info.Status != tables.ServiceOpening || c.earlierRelease:
 		c.differs(StagePresent, FieldSealing, "nodes may not seal the service's keys, so a reboot needs members, but the charter wants sealed resume")
 	}
+}
+
+// expectedSealing says what the founders have decided. Only a service that matches the whole charter rules sealing out.
+func (c *check) expectedSealing() readers.Verdict {
+	switch {
+	case c.charter == nil:
+		return readers.Unknown
+	case c.charter.wantsSealing() && c.charter.Operator != nil:
+		return readers.Yes
+	case c.charter.wantsSealing(), len(c.result.Differences) > 0, c.first == nil, c.excused, c.laterRelease:
+		return readers.Unknown
+	}
+	return readers.No
+}
+
+// SealedDisks says what a node's disk opens in the service of a charter. It is empty without sealed resume.
+func (c *Charter) SealedDisks() string {
+	if !c.wantsSealing() {
+		return ""
+	}
+	policy, err := evidence.ParsePolicy(c.Code)
+	if err != nil || policy.Virtual != nil || c.AllowVirtualNodes { // a charter without code allows any node
+		return readers.SealedDisks(readers.Unknown)
+	}
+	return readers.SealedDisks(readers.No)
 }

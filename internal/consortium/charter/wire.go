@@ -87,6 +87,8 @@ type Result struct {
 	CodeCompared bool `json:"-"`
 	// Founders has the members that the charter names, if there was one.
 	Founders []synod.MemberID `json:"-"`
+	// Sealing says whether the service will allow sealed resume when it opens, for readers.Record.ExpectSealing.
+	Sealing readers.Verdict `json:"-"`
 	// Differences can be there although the result is accepted. Show them in either case.
 	Differences []Difference `json:"differences"`
 	// Changes is a digest of the differences, if a member may accept them with Input.AcceptChanges.

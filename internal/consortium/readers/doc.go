@@ -12,5 +12,5 @@
 // checks with Record.Doubt. All input is untrusted, and the texts of an Answer are printable. The package
 // does no I/O and starts no goroutine. Package ask reads a Record from a node.
 //
-// Reading order: answer.go, record.go, shares.go, state.go, parties.go, groups.go, operator.go, text.go.
+// Reading order: answer.go, record.go, shares.go, state.go, parties.go, groups.go, operator.go, sealing.go, text.go.
 package readers

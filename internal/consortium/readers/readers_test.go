@@ -12,6 +12,7 @@ import (
 	"synod/internal/base/printable"
 	"synod/internal/crypto/attest"
 	"synod/internal/crypto/identity"
+	"synod/internal/govwire"
 	"synod/internal/lab/testkit"
 	"synod/internal/store/tables"
 )
@@ -218,4 +219,49 @@ func TestApplicationsSeeTheOperatorThroughAMemberOfItsGroup(t *testing.T) {
 	l := consortium()
 	l.write(active("op", "", hiddenOperator+hosting), active("support", "", hosting))
 	l.want(t, Unknown, Unknown, "Applications see it as a member")
+}
+
+func TestNobodyIsToldOfTwoPartiesUnlessADiskIsRuledOut(t *testing.T) {
+	const (
+		disk     = "Whoever has a node's disk"
+		ifVirt   = "With sealed resume, whoever has a virtual node's disk"
+		may      = "One node's disk may open"
+		two      = "2 parties together can open the private data, with a copy of the ledger."
+		hardware = two + " Nodes also keep the keys on their disks"
+	)
+	for _, c := range []struct {
+		format         attest.Format
+		status         tables.ServiceStatus
+		allowed        bool
+		charter        Verdict
+		history, state string
+	}{
+		{attest.FormatVirtual, tables.ServiceOpening, false, Yes, disk, disk},
+		{attest.FormatVirtual, tables.ServiceOpening, false, Unknown, may, may},
+		{attest.FormatVirtual, tables.ServiceOpening, false, No, two, two},
+		{attest.FormatVirtual, tables.ServiceOpening, true, No, disk, disk},
+		{attest.FormatVirtual, tables.ServiceOpen, true, Unknown, disk, disk},
+		{attest.FormatVirtual, tables.ServiceOpen, false, No, two, may}, // sealed files of the past still open
+		{attest.FormatSNP, tables.ServiceOpening, false, Yes, hardware, ifVirt},
+		{attest.FormatSNP, tables.ServiceOpening, false, Unknown, two, may},
+		{attest.FormatSNP, tables.ServiceOpen, true, Unknown, hardware, ifVirt},
+	} {
+		l := newLedger(2, active("ann", "A", ""), active("bo", "B", ""))
+		l.write(row(tables.Service, "", tables.ServiceInfo{Cert: l.certificate, Status: c.status}), node(c.format, tables.NodeTrusted),
+			row(tables.SealedResume, "", tables.SealedResumePolicy{Allowed: c.allowed}))
+		responses := map[string]string{
+			govwire.PathMembers: `{"value":[{"memberId":"a","status":"Active","publicEncryptionKey":"A"},{"memberId":"b","status":"Active","publicEncryptionKey":"B"}]}`,
+			govwire.PathInfo:    fmt.Sprintf(`{"status":%q,"configuration":{"recoveryThreshold":2}}`, c.status),
+			"/node/quotes":      fmt.Sprintf(`{"quotes":[{"format":%q}]}`, c.format),
+			"/node/sealing":     fmt.Sprintf(`{"allowed":%t}`, c.allowed),
+		}
+		state := testkit.Must(ReadState(func(path string, out any) error { return json.Unmarshal([]byte(responses[path]), out) }))
+		for record, want := range map[*Record]string{&l.Record: c.history, state.Record("test"): c.state} {
+			record.ExpectSealing(c.charter)
+			got := record.Answer(FromNode).Summary()
+			if !strings.HasPrefix(got, want) {
+				t.Errorf("%+v: got %q, want %q", c, got, want)
+			}
+		}
+	}
 }

@@ -57,10 +57,13 @@ type Record struct {
 	Sealing      period `json:"sealing,omitzero"`
 
 	VirtualAllowed period `json:"virtual_allowed,omitzero"` // by the join policy
+	// Opening reports that the service has never been open, so that its constitution can still allow sealing without a vote.
+	Opening bool `json:"opening,omitempty"`
 
 	certificate         string      // of the service
 	secretFrom          synod.SeqNo // first transaction under the present ledger secret
 	sealingAllowed      bool
+	sealingRuledOut     bool // see ExpectSealing
 	virtualMeasurements map[string]bool
 }
 
@@ -161,7 +164,10 @@ func (r *Record) Reach(id synod.TxID) {
 }
 
 func (r *Record) applyService(w Write) error {
-	var row struct{ Cert string }
+	var row struct {
+		Cert   string
+		Status tables.ServiceStatus
+	}
 	if err := json.Unmarshal(w.Value, &row); err != nil {
 		return err
 	}
@@ -174,6 +180,7 @@ func (r *Record) applyService(w Write) error {
 		r.Sealing.set(r.sealingAllowed, r.UpTo.SeqNo)
 	}
 	r.certificate = row.Cert
+	r.Opening = row.Status == tables.ServiceOpening
 	return nil
 }
 

@@ -19,6 +19,8 @@ type State struct {
 	Opening bool `json:"opening,omitempty"`
 	// Nodes has the evidence format of each trusted node.
 	Nodes []attest.Format `json:"nodes"`
+	// Sealing reports that the node says that sealed resume is allowed. False rules nothing out.
+	Sealing bool `json:"sealing,omitempty"`
 }
 
 // Member is what an audit record stores of a govwire.Member.
@@ -52,6 +54,9 @@ func ReadState(get func(path string, out any) error) (*State, error) {
 		return nil, fmt.Errorf("read the evidence of the nodes: %w", err)
 	}
 	s := &State{Members: []Member{}, Threshold: info.Threshold(), Opening: info.Status == tables.ServiceOpening}
+	var sealing struct{ Allowed bool }
+	err = get("/node/sealing", &sealing) // CCF and early releases lack the route
+	s.Sealing = err == nil && sealing.Allowed
 	for _, m := range members.Value {
 		s.Members = append(s.Members, Member{ID: m.ID, Status: m.Status, Data: m.Data, EncryptionKey: m.EncryptionKey, Role: m.Role})
 	}
@@ -63,7 +68,7 @@ func ReadState(get func(path string, out any) error) (*State, error) {
 
 // Record returns a record without a past. why says why the history was not read.
 func (s *State) Record(why string) *Record {
-	r := &Record{Threshold: s.Threshold}
+	r := &Record{Threshold: s.Threshold, Opening: s.Opening, Sealing: period{Now: s.Sealing}}
 	r.Doubt("only the present state was read, so earlier shares, keys and nodes are missing: " + why)
 	for _, m := range s.Members {
 		r.setMember(m.ID, tables.MemberInfo{MemberData: m.Data, RecoveryRole: m.Role, Status: m.Status})

@@ -74,7 +74,7 @@ func (a *Answer) sections(r *Record) []Section {
 	for _, why := range r.Doubts[:min(len(r.Doubts), doubtsMax)] {
 		operator.Lines = append(operator.Lines, "The answer is incomplete, because "+strings.TrimSuffix(cut(why, sentenceMax), ".")+".")
 	}
-	all := []Section{{TopicShares, a.sharesSummary(), a.sharesLines()}, operator}
+	all := []Section{{TopicShares, a.firstTitle(r), a.sharesLines()}, operator}
 	if len(a.Keys) == 0 && a.UpTo.IsZero() {
 		return all // nothing was read
 	}
@@ -83,10 +83,7 @@ func (a *Answer) sections(r *Record) []Section {
 		Section{TopicBasis, "What this rests on", a.basis()})
 }
 
-func (a *Answer) sharesSummary() string {
-	if slices.ContainsFunc(a.Operator.Reasons, func(r Reason) bool { return r.Way == BySealing && r.Now == Yes }) {
-		return "Whoever has a node's disk can open the private data, without any share."
-	}
+func (a *Answer) sharesSummary() (text string, oneSuffices bool) {
 	fewest := 0
 	for _, s := range a.Shares {
 		if s.When != Earlier && (fewest == 0 || len(s.Groups[0]) < fewest) {
@@ -95,20 +92,20 @@ func (a *Answer) sharesSummary() string {
 	}
 	switch {
 	case fewest == 0 && a.Complete:
-		return "No group has enough recovery shares to open all private data."
+		return "No group has enough recovery shares to open all private data.", false
 	case fewest == 0:
-		return "It is unknown who can open the private data."
+		return "It is unknown who can open the private data.", false
 	case fewest == 1:
-		return "One party alone can open the private data, with a copy of the ledger."
+		return "One party alone can open the private data, with a copy of the ledger.", true
 	}
-	text := fmt.Sprintf("%d parties together can open the private data, with a copy of the ledger.", fewest)
+	text = fmt.Sprintf("%d parties together can open the private data, with a copy of the ledger.", fewest)
 	if a.OneParty == Yes {
 		text += " One party alone can open earlier data."
 	}
 	if a.OneParty == Unknown {
 		text += " It is unknown whether fewer can, with earlier shares."
 	}
-	return text
+	return text, false
 }
 
 // sharesLines puts the smallest groups first, so that a long history cannot push them out of sight.

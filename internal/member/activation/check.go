@@ -30,7 +30,7 @@ func Check(ctx context.Context, c *client.Client, in charter.Input) (*charter.Re
 	if in.Time.IsZero() {
 		in.Time = time.Now()
 	}
-	in.History = func() *readers.Answer { return Readers(ctx, c) }
+	in.History = func() *readers.Answer { return Readers(ctx, c, readers.Unknown) }
 	in.FirstFounding = func() (*tables.Founding, error) { return firstFounding(ctx, c) }
 	return charter.Run(in, func(path string) (evidence.Response, error) {
 		response, err := c.Do(ctx, client.Request{Method: http.MethodGet, Path: path})
@@ -51,14 +51,15 @@ func ClaimsHardware(ctx context.Context, c *client.Client) bool {
 	return err == nil && answer.Current != nil && answer.Current.Evidence.OnHardware()
 }
 
-// Readers asks a node who can open the data, and who ever could.
-func Readers(ctx context.Context, c *client.Client) *readers.Answer {
+// Readers asks a node who can open the data, and who ever could. sealing is charter.Result.Sealing.
+func Readers(ctx context.Context, c *client.Client, sealing readers.Verdict) *readers.Answer {
 	ctx, cancel := context.WithTimeout(ctx, historyLimit(ctx))
 	defer cancel()
 	record, err := ask.Record(ctx, c)
 	if err != nil {
 		return readers.Unread(readers.FromNode, "the node does not show who can open the data: "+err.Error())
 	}
+	record.ExpectSealing(sealing)
 	return record.Answer(readers.FromNode)
 }
 

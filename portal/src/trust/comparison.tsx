@@ -7,6 +7,7 @@ import { Differs, type Comparison } from './charter'
 // Once the member has joined, the holders of shares are no longer those of the check.
 export function ComparisonView({ c, joined }: { c: Comparison; joined?: boolean }) {
   const shares = c.readers.sections.filter(s => s.topic === 'shares')
+  const seals = c.readers.operator.reasons.some(r => r.way === 'sealing')
   const isPlain = !c.differences.length && !c.warnings.length
   const summary = c.withCharter
     ? 'The network is as its founder has set it up.'
@@ -29,6 +30,7 @@ export function ComparisonView({ c, joined }: { c: Comparison; joined?: boolean 
         </p>
       ))}
       {c.accepted && !c.withCharter && !joined && <ReadersAnswer answer={{ ...c.readers, sections: shares }} />}
+      {c.accepted && c.withCharter && seals && <p>{shares[0]?.title}</p>}
       {c.accepted && (
         <details>
           <summary>What this rests on</summary>

@@ -51,10 +51,14 @@ func checkCharter(r *round, in charter.Input) (*activationCheck, error) {
 	}
 	in.Time, in.Nonce, in.Responses = r.Time, r.Nonce, r.Responses
 	out := charter.Check(in)
-	r.Need = out.Need
+	r.Need = append(r.Need, out.Need...)
 	if out.Error != "" {
 		return nil, errors.New(out.Error)
 	}
-	answer := state.Record("the page Trust has the answer for its whole history").Answer(readers.FromServer)
-	return &activationCheck{out.Result, answer}, nil
+	if out.Result == nil {
+		return nil, errMissing
+	}
+	record := state.Record("the page Trust has the answer for its whole history")
+	record.ExpectSealing(out.Result.Sealing)
+	return &activationCheck{out.Result, record.Answer(readers.FromServer)}, nil
 }
