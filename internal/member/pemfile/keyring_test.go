@@ -143,3 +143,23 @@ func TestCostlyAndDamagedKeysAreRefused(t *testing.T) {
 		wantError(t, err, c.want)
 	}
 }
+
+func TestPassphraseWorksInEitherFormOfUnicode(t *testing.T) {
+	const composed, decomposed, mixed, latin1 = "B\u00e4r-T\u00fcr", "Ba\u0308r-Tu\u0308r", "B\u00e4r-Tu\u0308r", "B\xe4r-T\xfcr"
+	t.Chdir(t.TempDir())
+	testkit.Must(keyfile.Write(".", "m", identity.Secp384r1, false))
+	testkit.NoError(t, os.Rename("m_privk.pem", "plain.pem"))
+	for made, opening := range map[string][]string{
+		composed: {composed, decomposed, mixed}, decomposed: {composed, decomposed, mixed}, mixed: {mixed}, latin1: {latin1},
+	} {
+		shell(t, "openssl pkey -aes256 -in plain.pem -passout pass:"+made+" -out m_privk.pem")
+		for _, typed := range opening {
+			_, err := withPassphrase(typed).Signer("m")
+			if err != nil {
+				t.Errorf("made with %+q, opened with %+q: %v", made, typed, err)
+			}
+		}
+		_, err := withPassphrase("Bar-Tur").Signer("m")
+		wantError(t, err, "wrong passphrase")
+	}
+}

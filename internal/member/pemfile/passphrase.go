@@ -5,6 +5,9 @@ import (
 	"crypto"
 	"errors"
 	"fmt"
+	"slices"
+
+	"golang.org/x/text/unicode/norm"
 
 	"synod/internal/base/hint"
 	"synod/internal/base/textfile"
@@ -62,7 +65,7 @@ func (r *Keyring) secret(variable, what string) (secret []byte, typed bool, err 
 // unlock decrypts a key. It first tries the passphrases that have opened others, so that a person types each once.
 func (r *Keyring) unlock(file string, der []byte) (crypto.Signer, error) {
 	for _, passphrase := range r.passphrases {
-		key := decrypt(der, passphrase)
+		key := decryptInAnyForm(der, passphrase)
 		if key != nil {
 			return key, nil
 		}
@@ -72,7 +75,7 @@ func (r *Keyring) unlock(file string, der []byte) (crypto.Signer, error) {
 		if err != nil {
 			return nil, err
 		}
-		key := decrypt(der, passphrase)
+		key := decryptInAnyForm(der, passphrase)
 		if key != nil {
 			r.passphrases = append(r.passphrases, passphrase)
 			return key, nil
@@ -83,6 +86,22 @@ func (r *Keyring) unlock(file string, der []byte) (crypto.Signer, error) {
 		}
 		_, _ = fmt.Fprintln(r.Stderr, "Wrong passphrase.")
 	}
+}
+
+// decryptInAnyForm tries a passphrase as it was given, and in both forms of Unicode. One system writes ä as one character,
+// and another as a and two dots. A key is encrypted with the bytes that were given, so that OpenSSL opens it with these.
+func decryptInAnyForm(der, passphrase []byte) crypto.Signer {
+	forms := [][]byte{passphrase, norm.NFC.Bytes(passphrase), norm.NFD.Bytes(passphrase)}
+	for i, form := range forms {
+		if slices.ContainsFunc(forms[:i], func(tried []byte) bool { return bytes.Equal(tried, form) }) {
+			continue
+		}
+		key := decrypt(der, form)
+		if key != nil {
+			return key
+		}
+	}
+	return nil
 }
 
 // UsedPassphrase reports whether the command has decrypted a key.
@@ -98,7 +117,7 @@ func (r *Keyring) NewPassphrase() ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	if !bytes.Equal(passphrase, again) {
+	if !bytes.Equal(norm.NFC.Bytes(passphrase), norm.NFC.Bytes(again)) {
 		return nil, errors.New("the passphrases differ, so nothing was written")
 	}
 	return passphrase, nil

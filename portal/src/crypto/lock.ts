@@ -1,7 +1,7 @@
 // The lock of a member's keys. This browser stores them only encrypted: once with the passphrase, and once more with
 // each passkey. docs/govern/keys.md says what that stops.
 import { utf8, type Bytes } from './bytes'
-import { ROUNDS, WrongPassphrase } from './pbes2'
+import { inAnyForm, ROUNDS } from './pbes2'
 
 // Secrets are a member's private keys in the clear. Whoever gets them calls wipe.
 export interface Secrets {
@@ -88,8 +88,5 @@ export async function lockWithPassphrase(secrets: Secrets, passphrase: string): 
 }
 
 export async function openWithPassphrase(memberId: string, copy: PassphraseCopy, passphrase: string): Promise<Secrets> {
-  const key = await passphraseKey(passphrase, copy.salt, copy.rounds)
-  return decrypt(key, memberId, copy).catch(() => {
-    throw new WrongPassphrase()
-  })
+  return inAnyForm(passphrase, async form => decrypt(await passphraseKey(form, copy.salt, copy.rounds), memberId, copy))
 }

@@ -41,6 +41,19 @@ export class WrongPassphrase extends Error {
   }
 }
 
+// inAnyForm tries a passphrase as it was typed, and in both forms of Unicode. One system writes ä as one character, and
+// another as a and two dots. A key is encrypted with what was typed, so that OpenSSL opens it with the same bytes.
+export async function inAnyForm<T>(passphrase: string, open: (form: string) => Promise<T>): Promise<T> {
+  for (const form of new Set([passphrase, passphrase.normalize('NFC'), passphrase.normalize('NFD')])) {
+    try {
+      return await open(form)
+    } catch {
+      // The formats cannot tell a wrong passphrase from other causes.
+    }
+  }
+  throw new WrongPassphrase()
+}
+
 const unsupported = () =>
   new Error(
     `Unsupported encryption: expected PBES2 with PBKDF2, HMAC-SHA-256 and AES-256-CBC. Add the certificate to the output of: ${convertKey()}`,
@@ -64,14 +77,12 @@ export async function decryptKey(der: Bytes, passphrase: string): Promise<Bytes>
   const count = content(rounds, tag.integer).reduce((n, b) => n * 256 + b, 0)
   if (count > ROUNDS_MAX)
     throw new Error(`Too many PBKDF2 rounds in the key file: ${count}. The limit is ${ROUNDS_MAX}.`)
-  try {
-    const key = await derive(passphrase, content(salt, tag.octets), count)
+  return inAnyForm(passphrase, async form => {
+    const key = await derive(form, content(salt, tag.octets), count)
     const plain = new Uint8Array(
       await crypto.subtle.decrypt({ name: 'AES-CBC', iv: content(iv, tag.octets) }, key, content(data, tag.octets)),
     )
     items(parse(plain)) // a wrong passphrase can give valid padding by chance
     return plain
-  } catch {
-    throw new WrongPassphrase()
-  }
+  })
 }

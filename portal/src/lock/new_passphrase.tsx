@@ -13,7 +13,7 @@ export const notChosen: Chosen = { passphrase: '', again: '', noCopy: false }
 // passphraseMissing says what is left to do, or returns ''.
 export function passphraseMissing({ passphrase, again }: Chosen): string {
   if (passphrase.length < PASSPHRASE_MIN) return `Enter a passphrase of at least ${PASSPHRASE_MIN} characters`
-  return passphrase === again ? '' : 'Repeat the passphrase'
+  return passphrase.normalize() === again.normalize() ? '' : 'Repeat the passphrase'
 }
 
 interface Props {
