@@ -75,6 +75,8 @@ type review struct {
 	body  []byte
 	names map[string]string
 
+	described propdiff.Described
+
 	historyWarning string   // also among the Warnings
 	retention      []string // the same
 }
@@ -94,7 +96,8 @@ func readReview(ctx context.Context, env *command.Env, cl *client.Client, id str
 		return nil, err
 	}
 	r := &review{Result: propose.ResultOf(prop), Actions: actionsOf(body), Upgrade: electorate.UpgradeIn(body), env: env, read: read, body: body, names: namesIn(electorate)}
-	r.Title = propdiff.DescribedIn(electorate.Constitution).TitleAt(ctx, read, body, r.names)
+	r.described = propdiff.DescribedIn(electorate.Constitution)
+	r.Title = r.described.TitleAt(ctx, read, body, r.names)
 	r.Warnings = propdiff.HostWarningsAt(ctx, read, body)
 	if r.State == client.ProposalOpen {
 		r.historyWarning = history.RemovalWarning(ctx, cl, body)
@@ -184,6 +187,14 @@ func (r *review) printActions(w io.Writer, full bool) error {
 	err := in.Decode(&actions)
 	if err != nil {
 		return fmt.Errorf("the proposal's actions are no list (%w): read them with synod proposal show -o json", err)
+	}
+	if !full && r.env.OnTerminal() {
+		var signed []json.RawMessage
+		_ = json.Unmarshal(r.Actions, &signed) // it is the same list
+		for i, action := range actions {
+			printField(w, "action", r.actionInWords(action, signed[i]))
+		}
+		return nil
 	}
 	for i := range actions { // every action is shown
 		if !full {

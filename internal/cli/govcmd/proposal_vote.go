@@ -20,6 +20,7 @@ import (
 	"synod/internal/consortium/tally"
 	"synod/internal/member/appdiff"
 	"synod/internal/member/propdiff"
+	"synod/internal/store/tables"
 )
 
 func newProposalVote(env *command.Env) *cobra.Command {
@@ -177,6 +178,9 @@ func forVoters(preview *propdiff.Preview) *propdiff.Preview {
 	for i, c := range brief.Changes {
 		if membersTable.MatchString(c.Table) {
 			brief.Changes[i].Key = command.ShortIDs(c.Key)
+		}
+		if c.Table == tables.Endpoints {
+			brief.Changes[i] = endpointInWords(c)
 		}
 	}
 	return &brief

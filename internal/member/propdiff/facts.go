@@ -190,7 +190,7 @@ func presence(what string, c Change) Fact {
 
 // fieldsOf compares two JSON values field by field.
 func fieldsOf(what string, c Change) []Fact {
-	before, after := leaves(c.Table, c.Old), leaves(c.Table, c.New)
+	before, after := Fields(c.Table, c.Old), Fields(c.Table, c.New)
 	var facts []Fact
 	all := maps.Clone(before)
 	maps.Copy(all, after)
@@ -213,9 +213,9 @@ func fieldsOf(what string, c Change) []Fact {
 // hidden are fields that repeat others, or that only code uses. They are in the rows of nodes and of the service.
 var hidden = []string{"cert", "attestation", "certificate signing request", "encryption pub key", "quote info, endorsements", "current service create txid"}
 
-// leaves returns the values in a row by their names. In the tables of Synod, names and states are in words, and
+// Fields returns the values in a row by their names. In the tables of Synod, names and states are in words, and
 // values that say nothing, such as null, are left out. All else is as it is written.
-func leaves(table string, value []byte) map[string]string {
+func Fields(table string, value []byte) map[string]string {
 	out := map[string]string{}
 	if len(value) == 0 {
 		return out
