@@ -99,6 +99,8 @@ func newImportFlags(c *cobra.Command) *importFlags {
 	f.StringVar(&o.Source, "source", "", "name by which the ledger knows the file, instead of its first entry")
 	f.BoolVar(&o.follow, "follow", false, "commit the lines of a pipe as they come")
 	f.BoolVar(&o.Finished, "finished", false, "nothing will be added to the files: take a last line that has no line end")
+	f.StringVar(&o.Encoding, "encoding", "", "code page of the lines that are not UTF-8, such as windows-1252")
+	f.IntVar(&o.HeaderLine, "header-line", 0, "`number` of the line with the header of CSV; the lines above it are left out")
 	f.StringVar(&o.rejects, "rejects", "", "write bad lines to this file, and import the others")
 	f.StringVar((*string)(&o.Overlap), "overlap", "", "for lines that the ledger has from another file: keep (for logs), refuse, skip (the default with --follow) or append. Without it, only a clear overlap is refused")
 	f.BoolVar(&o.Packed, "packed", false, "store many lines in one entry: faster and smaller, but a receipt shows the whole pack")

@@ -15,6 +15,10 @@ import (
 	"synod/internal/ledgerapp/wire"
 )
 
+// This file continues the imports of CSV that earlier releases have begun. The ledger knows a file by a digest of its entries,
+// so a new way to read a row would make it another file. Releases up to 0.5.0 read CSV literally (logfile.Options), and a
+// file that they have begun keeps that reading.
+
 // formerPart is the start of a CSV file that release 0.4.0 has imported as other entries than the file gives now: it
 // changed line ends in cells, and repaired malformed rows. A source's digest cannot say where one reading ends and the
 // other begins. So that source stays as it is, and the rest of the file is imported like a file of its own.
@@ -65,14 +69,49 @@ func (o *ImportOptions) formerEntry(r logfile.Record) (wire.Entry, bool) {
 	return e, err == nil
 }
 
-// findFormerPart reads an input as release 0.4.0 did, as far as a source may have it. names is the number of first entries
-// that can name that source, and found gets the size of each. Faults of the input are left to the import.
-func (l *Ledger) findFormerPart(ctx context.Context, in io.Reader, o *ImportOptions, names uint64, found func(entries uint64)) (part formerPart, _ error) {
-	sources := map[wire.Source]string{}
-	var longest uint64
+// sourceSearch collects the sources that an input can continue, while the input is read as an earlier release did.
+type sourceSearch struct {
+	*Ledger
+	log     string       // the value of --source
+	names   uint64       // the number of first entries that can name a source
+	found   func(uint64) // gets the size of each source that they name
+	sources map[wire.Source]string
+	longest uint64
+}
+
+func (s *sourceSearch) add(source knownFile) {
+	if s.sources == nil {
+		s.sources = map[wire.Source]string{}
+	}
+	s.sources[source.state] = source.name
+	s.longest = max(s.longest, source.state.Sequence)
+}
+
+// lookUp adds the source that the entries up to e name, and reports whether it has entries.
+func (s *sourceSearch) lookUp(ctx context.Context, e wire.Entry, after wire.Source) (bool, error) {
+	if after.Sequence > s.names {
+		return false, nil
+	}
+	source, err := s.knownFile(ctx, sourceName(s.log, sourceEntry{Entry: e, after: after}))
+	if err != nil {
+		return false, err
+	}
+	if source.state.Sequence == 0 {
+		s.names = 0
+	}
+	s.add(source)
+	s.found(source.state.Sequence)
+	return source.state.Sequence > 0, nil
+}
+
+// isOver reports whether no source can have more of the input.
+func (s *sourceSearch) isOver(at wire.Source) bool { return at.Sequence >= max(s.longest, s.names) }
+
+// findFormerPart reads records as release 0.4.0 did, as far as a source may have them. Faults of the input are left to the import.
+func (s sourceSearch) findFormerPart(ctx context.Context, o *ImportOptions, records iter.Seq2[logfile.Record, error]) (formerPart, error) {
 	var at formerPart
 	differs := false
-	for record, err := range o.records(in) {
+	for record, err := range records {
 		if err != nil || ctx.Err() != nil {
 			break
 		}
@@ -86,39 +125,112 @@ func (l *Ledger) findFormerPart(ctx context.Context, in io.Reader, o *ImportOpti
 			continue
 		}
 		at.last, at.end = e, at.end.After(e)
-		if at.end.Sequence <= names {
-			im, err := l.openSource(ctx, sourceName(o.Source, sourceEntry{Entry: e, after: at.end}))
-			if err != nil {
-				return part, err
-			}
-			if im.committed.Sequence == 0 {
-				names = 0
-			}
-			sources[im.committed] = im.source
-			longest = max(longest, im.committed.Sequence)
-			found(im.committed.Sequence)
+		_, err = s.lookUp(ctx, e, at.end)
+		if err != nil {
+			return formerPart{}, err
 		}
-		at.source = sources[at.end]
+		at.source = s.sources[at.end]
 		if at.source != "" && !differs {
 			return formerPart{}, nil // both readings agree on all that the source has
 		}
 		if at.source != "" {
 			return at, nil
 		}
-		if at.end.Sequence >= max(longest, names) {
+		if s.isOver(at.end) {
 			break
 		}
 	}
-	return part, ctx.Err()
+	return formerPart{}, ctx.Err()
 }
 
-// optionsForFile returns the options for the part of a file that is read as this release does.
-func (l *Ledger) optionsForFile(ctx context.Context, file ImportFile, o ImportOptions) (*ImportOptions, error) {
+// beganLiterally reports whether a source has an entry of the records that only the literal reading gives. The other
+// reading would not find that source again, and would store all rows a second time.
+func (s sourceSearch) beganLiterally(ctx context.Context, o *ImportOptions, records iter.Seq2[logfile.Record, error], logged []knownFile) (bool, error) {
+	for _, source := range logged {
+		s.add(source)
+	}
+	var at wire.Source
+	differs := false
+	for record, err := range records {
+		if err != nil || ctx.Err() != nil {
+			break
+		}
+		e, err := o.entry(record)
+		if err != nil {
+			continue
+		}
+		at = at.After(e)
+		differs = differs || record.OnlyLiteral
+		named, err := s.lookUp(ctx, e, at)
+		if err != nil {
+			return false, err
+		}
+		if differs && (named || s.sources[at] != "") {
+			return true, nil
+		}
+		if s.isOver(at) {
+			break
+		}
+	}
+	return false, ctx.Err()
+}
+
+// findReading returns the options with which an input continues what an earlier release has imported of it. read
+// begins at the input's start each time.
+func (s sourceSearch) findReading(ctx context.Context, name string, o ImportOptions, logged []knownFile, read func(*ImportOptions) iter.Seq2[logfile.Record, error]) (*ImportOptions, error) {
+	s.log = o.Source
+	o.literal = true
+	part, err := s.findFormerPart(ctx, &o, read(&o))
+	if err != nil || part.records > 0 {
+		return o.after(name, part), err
+	}
+	literal, err := s.beganLiterally(ctx, &o, read(&o), logged)
+	if literal {
+		o.Warn(name + ": an earlier release has begun this import, and has stored the spaces around cells, or rows without values. " +
+			"The rest of the file is read in the same way, so that no row is stored twice")
+	}
+	o.literal = literal
+	return &o, err
+}
+
+// loggedTables returns the newest sources of a log, if its files are CSV. Their names do not follow from their text.
+func (l *Ledger) loggedTables(ctx context.Context, o *ImportOptions, files int) ([]knownFile, error) {
+	if o.Format != FormatCSV || o.Overlap != OverlapKeep {
+		return nil, nil
+	}
+	g, err := l.openLog(ctx, o, uint64(files)+strayFilesMax) //nolint:gosec // a length
+	if err != nil {
+		return nil, err
+	}
+	return g.newest, nil
+}
+
+// optionsForFile returns the options for the part of a file that the ledger may lack.
+func (l *Ledger) optionsForFile(ctx context.Context, file ImportFile, o ImportOptions, logged []knownFile) (*ImportOptions, error) {
 	if o.Format != FormatCSV {
 		return &o, nil
 	}
-	part, err := l.findFormerPart(ctx, io.NewSectionReader(file.Text, 0, file.Text.Size()), &o, runMax, func(uint64) {})
-	return o.after(file.Name, part), err
+	s := sourceSearch{Ledger: l, names: runMax, found: func(uint64) {}}
+	return s.findReading(ctx, file.Name, o, logged, func(o *ImportOptions) iter.Seq2[logfile.Record, error] {
+		return o.records(io.NewSectionReader(file.Text, 0, file.Text.Size()))
+	})
+}
+
+// ifFirstIsGood ends records at once if the first one is bad, and no release can have imported a later one. The search
+// would otherwise hold back a pipe whose rows only this release can read.
+func (o *ImportOptions) ifFirstIsGood(all iter.Seq2[logfile.Record, error]) iter.Seq2[logfile.Record, error] {
+	return func(yield func(logfile.Record, error) bool) {
+		first := true
+		for record, err := range all {
+			if !yield(record, err) {
+				return
+			}
+			if first && record.OnlyLiteral && record.Fault != nil && record.Former == nil && o.Rejects == nil {
+				return
+			}
+			first = false
+		}
+	}
 }
 
 // formerPatience is how long a pipe may take to repeat an earlier import, before the user is told why nothing is written.
@@ -149,12 +261,16 @@ func (l *Ledger) optionsForPipe(ctx context.Context, name string, pipe io.Reader
 		return nil, nil, func() {}, err
 	}
 	copied := &copyingReader{from: pipe, to: kept}
-	var part formerPart
-	sizes, done := make(chan uint64, 1), make(chan error, 1)
+	read := func(o *ImportOptions) iter.Seq2[logfile.Record, error] {
+		return o.ifFirstIsGood(o.records(io.MultiReader(io.NewSectionReader(kept, 0, copied.size), copied)))
+	}
+	var own *ImportOptions
+	sizes, done := make(chan uint64, 2), make(chan error, 1)
 	// Goroutine: reads the pipe, which nothing can interrupt. It ends at the next record after ctx.
 	go func() {
 		var err error
-		part, err = l.findFormerPart(ctx, copied, &o, 1, func(entries uint64) { sizes <- entries })
+		s := sourceSearch{Ledger: l, names: 1, found: func(entries uint64) { sizes <- entries }}
+		own, err = s.findReading(ctx, name, o, nil, read)
 		done <- errors.Join(err, copied.err)
 	}()
 	var size uint64
@@ -168,7 +284,7 @@ func (l *Ledger) optionsForPipe(ctx context.Context, name string, pipe io.Reader
 		case <-late:
 			o.Warn(fmt.Sprintf("%s: an input with the same first row has %s in the ledger; nothing is written before these have come again", name, words.Counted(size, "entry")))
 		case err := <-done:
-			return o.after(name, part), io.MultiReader(io.NewSectionReader(kept, 0, copied.size), pipe), remove, err
+			return own, io.MultiReader(io.NewSectionReader(kept, 0, copied.size), pipe), remove, err
 		}
 	}
 }

@@ -30,13 +30,25 @@ type ImportOptions struct {
 
 	LookbackChosen bool // by the user, so that it holds for small files too
 
-	former formerPart // of one input
+	Encoding   string // the code page of lines that are not UTF-8
+	HeaderLine int    // of CSV; 0 for the first line that is not blank
+
+	// These two are of one input; see csv_former.go.
+	former  formerPart
+	literal bool
 }
 
 // Check returns the fault in options that a user has chosen for a number of inputs.
 func (o *ImportOptions) Check(inputs int) error {
 	_, known := formats[o.Format]
+	_, err := logfile.FindCodePage(o.Encoding)
 	switch {
+	case err != nil:
+		return fmt.Errorf("--encoding: %w", err)
+	case o.HeaderLine < 0:
+		return fmt.Errorf("--header-line is %d: the first line has the number 1", o.HeaderLine)
+	case o.HeaderLine > 0 && o.Format != FormatCSV:
+		return errors.New("--header-line is only for --format csv")
 	case !known:
 		return fmt.Errorf("--format is %.40q: use entries, raw, jsonl, text, csv or json-array", o.Format)
 	case !slices.Contains([]Overlap{"", OverlapRefuse, OverlapSkip, OverlapAppend, OverlapKeep}, o.Overlap):
@@ -92,8 +104,12 @@ type ImportFile struct {
 // committed. Entries cannot be deleted, so it checks the lines of all files before it writes any.
 func (l *Ledger) Import(ctx context.Context, files []ImportFile, o ImportOptions, done func(Imported) error) error {
 	checked := make([]*importFile, len(files))
+	logged, err := l.loggedTables(ctx, &o, len(files))
+	if err != nil {
+		return withAdvice(fmt.Errorf("nothing was imported: %w", err), "run the command again")
+	}
 	for i, file := range files {
-		own, err := l.optionsForFile(ctx, file, o)
+		own, err := l.optionsForFile(ctx, file, o, logged)
 		if err != nil {
 			return fmt.Errorf("nothing was imported: %s: %w", file.Name, err)
 		}
@@ -104,7 +120,6 @@ func (l *Ledger) Import(ctx context.Context, files []ImportFile, o ImportOptions
 	}
 	var places map[*importFile]*resumption
 	if o.Overlap == OverlapKeep {
-		var err error
 		places, err = l.placeFiles(ctx, checked, &o)
 		if err != nil {
 			return withAdvice(fmt.Errorf("nothing was imported: %w", err), "run the command again")

@@ -34,9 +34,10 @@ var formats = map[Format]logfile.Format{
 }
 
 const (
-	formatsHint = "--format text takes any line, --format csv the rows of a table, --format json-array the elements of an array, and --format jsonl lines of JSON"
-	rejectsHint = "--rejects FILE sets bad lines aside, and imports the others"
-	logHint     = "if it is a log that is still being written or was rotated, --format jsonl takes each whole line of JSON as it is, and lets the rest wait"
+	formatsHint  = "--format text takes any line, --format csv the rows of a table, --format json-array the elements of an array, and --format jsonl lines of JSON"
+	encodingHint = "if the file has a code page, name it. For Excel on Windows in Western Europe or America, pass --encoding windows-1252"
+	rejectsHint  = "--rejects FILE sets bad lines aside, and imports the others"
+	logHint      = "if it is a log that is still being written or was rotated, --format jsonl takes each whole line of JSON as it is, and lets the rest wait"
 )
 
 var (
@@ -108,6 +109,8 @@ func (o *ImportOptions) badLine(r logfile.Record, cause error, first bool) error
 	switch {
 	case errors.Is(cause, errOtherCollection):
 		return hint.Add(err, "leave out --collection to keep the collection of each line, or remove collectionId from the lines")
+	case errors.Is(cause, logfile.ErrNotUTF8):
+		return hint.Add(err, encodingHint+". "+rejectsHint)
 	case first && wantsJSON && arrayStart.Match(bytes.TrimPrefix(r.Raw, []byte("\uFEFF"))):
 		return hint.Add(err, "--format json-array makes an entry of each element of an array")
 	case o.wholeFiles() && (r.CutOff || first && bytes.HasPrefix(r.Raw, []byte{0})):

@@ -60,7 +60,10 @@ func (o *ImportOptions) records(r io.Reader) iter.Seq2[logfile.Record, error] {
 	if err != nil {
 		return func(yield func(logfile.Record, error) bool) { yield(logfile.Record{}, err) }
 	}
-	return o.former.drop(logfile.Records(text, formats[o.Format], o.finished() || compressed))
+	page, _ := logfile.FindCodePage(o.Encoding) // Check has reported a wrong name
+	return o.former.drop(logfile.Records(text, logfile.Options{
+		Format: formats[o.Format], Finished: o.finished() || compressed, CodePage: page, HeaderLine: o.HeaderLine, Literal: o.literal,
+	}))
 }
 
 // recordBatch is a limited number of records.
@@ -150,6 +153,8 @@ func (in *input) ended(err error) error {
 		return nil
 	case ok && !in.Finished:
 		return hint.Add(err, logHint)
+	case errors.Is(err, logfile.ErrNotUTF8):
+		return hint.Add(err, encodingHint)
 	case wrongFormat:
 		return hint.Add(err, formatsHint)
 	}

@@ -33,7 +33,7 @@ var errEmpty = LineError{1, errors.New("the file is empty")}
 // lines yields the lines of a text that are not blank. It reads the encodings of textfile.Decode.
 func lines(ctx context.Context, r io.Reader) iter.Seq2[line, error] {
 	return func(yield func(line, error) bool) {
-		for record, err := range logfile.Records(r, logfile.JSONLines, true) {
+		for record, err := range logfile.Records(r, logfile.Options{Format: logfile.JSONLines, Finished: true}) {
 			if record.Fault != nil {
 				err = LineError{record.Line, record.Fault}
 			} else if err == nil {

@@ -26,6 +26,21 @@ type table struct {
 	keys      [][]byte // its names, as JSON
 	strays    int      // rows that were named for a quotation mark within a cell
 	headerCheck
+
+	literal     bool     // see Options
+	titleEnd    int      // the first line that is read
+	spaced      bool     // each separator of the header is followed by a space, so spaces around cells are no data
+	literalKeys [][]byte // the names with their spaces; nil if they have none
+}
+
+// cellQuoting returns the state at the start of a row below the header.
+func (t *table) cellQuoting() quoting {
+	return quoting{separators: t.separator, spaced: t.spaced && !t.literal}
+}
+
+// headerQuoting is cellQuoting for the header. The spaces around a name are never a part of it.
+func (t *table) headerQuoting() quoting {
+	return quoting{separators: cmp.Or(t.separator, separators), spaced: !t.literal}
 }
 
 // ErrRepeatedHeader is the Fault of a row that is left out, because it equals the header.
@@ -37,6 +52,7 @@ var ErrOpenQuote = errors.New("a quotation mark is not closed")
 // quoting follows the quotation marks of a row. As in spreadsheets, one opens only at a cell's start.
 type quoting struct {
 	separators           string
+	spaced               bool // spaces before a cell, and after one that is not quoted, are left out
 	begun, open, closing bool
 }
 
@@ -51,6 +67,8 @@ func (q *quoting) step(c byte) (value, separates bool) {
 		doubled := q.closing
 		q.begun, q.open, q.closing = true, true, false
 		return doubled, false
+	case c == ' ' && q.spaced && !q.begun && q.separators != " ":
+		return false, false
 	}
 	separates = c == '\n' || c == '\r' || strings.IndexByte(q.separators, c) >= 0
 	q.begun, q.closing = !separates, false
@@ -58,9 +76,13 @@ func (q *quoting) step(c byte) (value, separates bool) {
 }
 
 func (t *table) row() (Record, error) {
-	q := quoting{separators: t.separator}
-	if t.separator == "" {
-		q.separators = separators
+	if t.line < t.titleEnd { // a title is no CSV, so its quotation marks need not be closed
+		_, err := t.collect(lineEnd, t.countLines)
+		return Record{}, err
+	}
+	q := t.cellQuoting()
+	if t.keys == nil {
+		q = t.headerQuoting()
 	}
 	marked := 0 // bytes of a byte-order mark, after which the first cell begins
 	ended, err := t.collect(func(part []byte) int {
@@ -90,6 +112,11 @@ func (t *table) row() (Record, error) {
 	if r.Fault == nil && q.open {
 		r.Fault = ErrOpenQuote
 	}
+	empty := r.Fault == nil && isEmpty(r.Text, quoting{separators: q.separators, spaced: true})
+	if empty && (!t.literal || t.keys == nil) { // a spreadsheet saves a blank line in this way
+		return Record{}, nil
+	}
+	r.OnlyLiteral = t.literal && (empty || t.literalKeys != nil)
 	if t.keys == nil {
 		err := r.Fault
 		if err == nil {
@@ -101,6 +128,19 @@ func (t *table) row() (Record, error) {
 		return Record{}, nil
 	}
 	return t.entry(r), nil
+}
+
+// isEmpty reports whether a row has several cells, but no value.
+func isEmpty(row []byte, q quoting) bool {
+	several := false
+	for _, c := range row {
+		value, separates := q.step(c)
+		if value {
+			return false
+		}
+		several = several || separates
+	}
+	return several
 }
 
 // entry turns the text of a row below the header into a JSON object.
@@ -116,13 +156,17 @@ func (t *table) entry(r Record) Record {
 	if r.Fault != nil {
 		return r
 	}
-	r.Text, r.Fault = t.object(row)
+	r.Text, r.Fault = object(t.keys, row, t.cellQuoting())
 	former := r.Text
-	if r.Fault == nil && bytes.Contains(row, []byte("\r\n")) {
-		r.Former, _ = t.object(withoutCR(row)) // it has as many cells
+	switch {
+	case r.Fault != nil:
+	case !t.literal && t.literalKeys != nil:
+		r.Former, _ = object(t.literalKeys, row, quoting{separators: t.separator}) // if it fails, no ledger has the row
+	case bytes.Contains(row, []byte("\r\n")):
+		r.Former, _ = object(t.keys, withoutCR(row), t.cellQuoting()) // it has as many cells
 		former = r.Former
 	}
-	stray, err := checkQuoting(row, t.separator, r.Line)
+	stray, err := checkQuoting(row, t.cellQuoting(), r.Line)
 	fault := cmp.Or(t.checkHeader(&r, row), err)
 	if fault != nil {
 		r.Text, r.Former, r.Fault = nil, former, fault
@@ -140,11 +184,10 @@ func withoutCR(row []byte) []byte { return bytes.ReplaceAll(row, []byte("\r\n"),
 // checkQuoting names the first quotation mark that RFC 4180 forbids. Readers disagree about such a row, and a
 // mark that was meant to open or close a cell moves text into another column or row. A mark after other text, as
 // in 5" disk, is only reported as stray: spreadsheets and Python take it for text, and so did release 0.4.0.
-func checkQuoting(row []byte, separator string, line int) (stray bool, err error) {
+func checkQuoting(row []byte, q quoting, line int) (stray bool, err error) {
 	if !bytes.Contains(row, []byte(`"`)) {
 		return false, nil
 	}
-	q := quoting{separators: separator}
 	cell, start := 1, 0
 	for i, c := range row {
 		before := q
@@ -162,7 +205,7 @@ func checkQuoting(row []byte, separator string, line int) (stray bool, err error
 		case c != '"' || before.open || q.open:
 		case len(bytes.Trim(row[start:i], " ")) == 0:
 			return false, fmt.Errorf("cell %d has a quotation mark, but does not begin with one: quote the whole cell, and double the quotation marks in it", cell)
-		case separator != "\t": // tab-separated values are usually written without quoting
+		case q.separators != "\t": // tab-separated values are usually written without quoting
 			stray = true
 		}
 	}
@@ -170,47 +213,54 @@ func checkQuoting(row []byte, separator string, line int) (stray bool, err error
 }
 
 // cells passes each value of a row to do, which must not keep it.
-func cells(row []byte, separator string, do func(value []byte)) {
-	q := quoting{separators: separator}
+func cells(row []byte, q quoting, do func(value []byte)) {
 	var cell []byte
+	quoted := false
+	end := func() {
+		if q.spaced && !quoted {
+			cell = bytes.TrimRight(cell, " ")
+		}
+		do(cell)
+		cell, quoted = cell[:0], false
+	}
 	for _, c := range row {
 		value, separates := q.step(c)
+		quoted = quoted || q.open
 		if separates {
-			do(cell)
-			cell = cell[:0]
+			end()
 		} else if value {
 			cell = append(cell, c)
 		}
 	}
-	do(cell)
+	end()
 }
 
-func countCells(row []byte, separator string) (n int) {
-	cells(row, separator, func([]byte) { n++ })
+func countCells(row []byte, q quoting) (n int) {
+	cells(row, q, func([]byte) { n++ })
 	return n
 }
 
 // rowMax limits the work for a row that no entry can hold. JSON can make it six times as long.
 const rowMax = 4 << 20
 
-func (t *table) object(row []byte) ([]byte, error) {
+func object(keys [][]byte, row []byte, q quoting) ([]byte, error) {
 	if len(row) > rowMax {
 		return nil, fmt.Errorf("it has %d bytes, which is too long for an entry", len(row))
 	}
-	if n := countCells(row, t.separator); n != len(t.keys) {
-		return nil, fmt.Errorf("the number of its columns is %d, but the header has %d", n, len(t.keys))
+	if n := countCells(row, q); n != len(keys) {
+		return nil, fmt.Errorf("the number of its columns is %d, but the header has %d", n, len(keys))
 	}
-	var object []byte
+	var text []byte
 	column := 0
-	cells(row, t.separator, func(value []byte) {
-		object = append(object, ',')
-		object = append(object, t.keys[column]...)
-		object = append(object, ':')
-		object = append(object, quote(string(value))...)
+	cells(row, q, func(value []byte) {
+		text = append(text, ',')
+		text = append(text, keys[column]...)
+		text = append(text, ':')
+		text = append(text, quote(string(value))...)
 		column++
 	})
-	object[0] = '{'
-	return append(object, '}'), nil
+	text[0] = '{'
+	return append(text, '}'), nil
 }
 
 // quote returns a JSON string. Its spelling must never change, or imports would not resume.

@@ -24,37 +24,68 @@ func (t *table) readHeader(r Record) (err error) {
 	}
 	t.guessed = t.separator == ""
 	if t.guessed {
-		t.separator = commonestSeparator(text)
+		t.separator = commonestSeparator(text, !t.literal)
 	}
-	if n := countCells(text, t.separator); n > columnsMax {
+	if n := countCells(text, t.headerQuoting()); n > columnsMax {
 		return fmt.Errorf("it has %d columns; the maximum is %d", n, columnsMax)
 	}
 	t.header = text
 	t.headerLine = r.Line
+	t.spaced = isSpaced(text, t.separator)
+	literalKeys, literalErr := keysOf(text, quoting{separators: t.separator})
+	t.keys, err = keysOf(text, quoting{separators: t.separator, spaced: true})
+	if !slices.EqualFunc(t.keys, literalKeys, bytes.Equal) {
+		t.literalKeys = literalKeys
+	}
+	if t.literal {
+		t.keys, err = literalKeys, literalErr
+	}
+	return err
+}
+
+// keysOf returns the names of a header as JSON, also with an error.
+func keysOf(header []byte, q quoting) (keys [][]byte, err error) {
 	seen := map[string]bool{}
 	unnamed := 0
 	// A name is no data, and each later entry repeats it, so it does not depend on how the file was saved.
-	cells(withoutCR(text), t.separator, func(value []byte) {
+	cells(withoutCR(header), q, func(value []byte) {
 		name := string(value)
 		if name == "" {
 			unnamed++
-			name = "column " + strconv.Itoa(len(t.keys)+1)
+			name = "column " + strconv.Itoa(len(keys)+1)
 		}
 		if seen[name] {
 			err = fmt.Errorf("two columns have the name %.80q: rename one, or add a header row", name)
 		}
 		seen[name] = true
-		t.keys = append(t.keys, quote(name))
+		keys = append(keys, quote(name))
 	})
 	// A spreadsheet pads a title with separators. Taken for the header, it would be in each entry for good.
-	if unnamed > 1 && unnamed >= len(t.keys)-1 {
-		return fmt.Errorf("%d of its %d columns have no name, as in a title: remove the rows above the header", unnamed, len(t.keys))
+	if unnamed > 1 && unnamed >= len(keys)-1 {
+		return keys, fmt.Errorf("%d of its %d columns have no name, as in a title: name the line of the header with --header-line", unnamed, len(keys))
 	}
-	return err
+	return keys, err
 }
 
-func commonestSeparator(header []byte) string {
-	q := quoting{separators: separators}
+// isSpaced reports whether a header has separators, and a space after each of them. Only then it is certain that
+// the spaces in the rows are layout: RFC 4180 counts them as data.
+func isSpaced(header []byte, separator string) bool {
+	q := quoting{separators: separator, spaced: true}
+	spaced := false
+	for i, c := range header {
+		_, separates := q.step(c)
+		if separates && i+1 < len(header) {
+			if header[i+1] != ' ' {
+				return false
+			}
+			spaced = true
+		}
+	}
+	return spaced
+}
+
+func commonestSeparator(header []byte, spaced bool) string {
+	q := quoting{separators: separators, spaced: spaced}
 	var count [256]int
 	for _, c := range header {
 		if _, separates := q.step(c); separates {
@@ -85,10 +116,27 @@ var (
 	unit    = regexp.MustCompile(`^\s*(\([^0-9].*\)|\[[^0-9"{[].*\])\s*$`)
 )
 
+// titleRowsMax is the number of first rows among which the real header is looked for, if the first line is a title.
+const titleRowsMax = 10
+
+func headerAdvice(line int) string {
+	return fmt.Sprintf("if the lines above it are a title, pass --header-line %d", line)
+}
+
 // checkHeader returns an error for the first row, if the header is not what it seems: its names would be in each
 // entry for good. If only a later row raises a doubt, that gets a warning, because the first may be written already.
 func (t *table) checkHeader(r *Record, row []byte) error {
 	t.rows++
+	belowTitle := t.rows <= titleRowsMax && t.hasOtherSeparator(row)
+	belowTitle = belowTitle && (t.rows == 1 || r.Fault == nil) // a bad row stays one that can be set aside
+	if belowTitle && (t.rows == 1 || !t.literal) {
+		return &FormatError{fmt.Errorf("it has several columns, but the header has one: %s. "+
+			"If the table has one column, begin the file with the line sep=,", headerAdvice(r.Line))}
+	}
+	r.OnlyLiteral = r.OnlyLiteral || belowTitle
+	if t.rows <= titleRowsMax && r.Fault != nil && len(row) <= rowMax && countCells(row, t.cellQuoting()) > len(t.keys) {
+		r.Fault = fmt.Errorf("%w: %s", r.Fault, headerAdvice(r.Line))
+	}
 	if t.rows > 1 && r.Fault == nil && t.hasOtherSeparator(row) {
 		t.guessed = false // one warning is enough
 		r.Warning = fmt.Sprintf("line %d has a semicolon or a tab, but the header has one column, as a title has. Each row is taken for one cell", r.Line)
@@ -98,7 +146,7 @@ func (t *table) checkHeader(r *Record, row []byte) error {
 	}
 	var values []string
 	if r.Fault == nil {
-		values = valuesOf(row, t.separator)
+		values = valuesOf(row, t.cellQuoting())
 	}
 	if t.rows == 2 {
 		if isAboveNumbers(t.first, values) {
@@ -107,16 +155,13 @@ func (t *table) checkHeader(r *Record, row []byte) error {
 		return nil
 	}
 	t.first, t.firstLine = values, r.Line
-	_, err := checkQuoting(t.header, t.separator, t.headerLine)
+	_, err := checkQuoting(t.header, t.headerQuoting(), t.headerLine)
 	switch {
 	case err != nil:
 		err = fmt.Errorf("the header above it: %w", err)
-	case t.hasOtherSeparator(row):
-		err = errors.New("it has several columns, but the header has one, as a title has: remove the rows above the header. " +
-			"If the table has one column, begin the file with the line sep=,")
-	case continuesHeader(valuesOf(t.header, t.separator), values):
-		err = errors.New("it looks like the second row of a header: join the two into one row that names each column. " +
-			"If it is data, give each column a name, and do not begin with a row of only bracketed cells")
+	case continuesHeader(valuesOf(t.header, t.headerQuoting()), values):
+		err = fmt.Errorf("it looks like the second row of a header: join the two into one row that names each column, or, %s. "+
+			"If it is data, give each column a name, and do not begin with a row of only bracketed cells", headerAdvice(r.Line))
 	default:
 		return nil
 	}
@@ -125,11 +170,11 @@ func (t *table) checkHeader(r *Record, row []byte) error {
 
 // hasOtherSeparator reports whether a row has a separator, although the header has none.
 func (t *table) hasOtherSeparator(row []byte) bool {
-	return len(t.keys) == 1 && t.guessed && len(row) <= rowMax && countCells(row, separators) > 1
+	return len(t.keys) == 1 && t.guessed && len(row) <= rowMax && countCells(row, quoting{separators: separators}) > 1
 }
 
-func valuesOf(row []byte, separator string) (values []string) {
-	cells(row, separator, func(value []byte) { values = append(values, string(value)) })
+func valuesOf(row []byte, q quoting) (values []string) {
+	cells(row, q, func(value []byte) { values = append(values, string(value)) })
 	return values
 }
 

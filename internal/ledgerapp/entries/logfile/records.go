@@ -43,8 +43,21 @@ type Record struct {
 	CutOff    bool   // the text ends within this line of JSON
 	Fault     error  // if not nil, the record is bad, and has no Text
 	Warning   string // what the user must be told, with its line
-	// Former is the Text that release 0.4.0 made of a row of CSV, if that was another one. Ledgers have such entries.
+	// Former is the Text that an earlier release made of a row of CSV, if that was another one. Ledgers have such entries.
+	// With Options.Literal, that release is 0.4.0.
 	Former []byte
+	// OnlyLiteral marks a row of CSV that gives this Text only with Options.Literal.
+	OnlyLiteral bool
+}
+
+// Options say how a text is read.
+type Options struct {
+	Format     Format
+	Finished   bool      // nothing will be added to the text, so that its end also ends a record
+	CodePage   *CodePage // of the records that are not UTF-8; if nil, these are bad
+	HeaderLine int       // the lines of CSV above this one are left out
+	// Literal reads CSV as releases up to 0.5.0 did: the spaces around cells are data, and so is a row without values.
+	Literal bool
 }
 
 // UnfinishedError ends a file that is still being written. All records before it are whole.
@@ -60,15 +73,15 @@ func (e *UnfinishedError) Unwrap() error { return e.Reason }
 // ErrNoLineEnd is the Reason for a last line that may be whole, or not.
 var ErrNoLineEnd = errors.New("it has no line end, so it may be half-written")
 
-// Records yields the records of a text in UTF-8, or in UTF-16 with a byte-order mark. An error ends
-// them. finished says that nothing will be added to the text, so that its end also ends a record.
-func Records(r io.Reader, format Format, finished bool) iter.Seq2[Record, error] {
+// Records yields the records of a text in UTF-8, or in UTF-16 with a byte-order mark. An error ends them.
+func Records(r io.Reader, o Options) iter.Seq2[Record, error] {
 	return func(yield func(Record, error) bool) {
 		in, converted, err := asUTF8(r)
-		s := &scanner{in: in, converted: converted, finished: finished, line: 1, record: Record{Line: 1}}
+		s := &scanner{in: in, converted: converted, finished: o.Finished, codePage: o.CodePage, line: 1, record: Record{Line: 1}}
+		t := &table{scanner: s, literal: o.Literal, titleEnd: o.HeaderLine}
 		next := map[Format]func() (Record, error){
-			JSONLines: s.jsonLine, Text: s.textLine, CSV: (&table{scanner: s}).row, JSONArray: (&array{scanner: s}).element,
-		}[format]
+			JSONLines: s.jsonLine, Text: s.textLine, CSV: t.row, JSONArray: (&array{scanner: s}).element,
+		}[o.Format]
 		for err == nil {
 			var record Record
 			record, err = next()
@@ -91,6 +104,7 @@ type scanner struct {
 	in        *bufio.Reader
 	converted bool // from UTF-16
 	finished  bool
+	codePage  *CodePage
 	line      int
 	afterCR   bool
 	record    Record
@@ -155,12 +169,23 @@ func (s *scanner) decoded() Record {
 		r.Fault = errors.New("it begins with the byte-order mark of UTF-16 or UTF-32, unlike the file: save the file as UTF-8")
 		return r
 	}
-	r.Text, r.Fault = textfile.Decode(r.Raw)
+	text := r.Raw
+	if s.codePage != nil && !s.converted {
+		text, r.Fault = fromCodePage(s.codePage, text)
+	}
+	if r.Fault != nil {
+		return r
+	}
+	r.Text, r.Fault = textfile.Decode(text)
 	if wrong, ok := errors.AsType[*textfile.EncodingError](r.Fault); ok {
-		if s.converted && r.Raw[wrong.Offset] == notUTF16 {
+		advice := errors.New(wrong.Advice)
+		switch {
+		case s.converted && text[wrong.Offset] == notUTF16:
 			wrong.Found = "incomplete UTF-16 character"
+		case text[wrong.Offset] != 0:
+			advice = ErrNotUTF8
 		}
-		r.Fault = fmt.Errorf("column %d: %s: %s", wrong.Column, wrong.Found, wrong.Advice)
+		r.Fault = fmt.Errorf("column %d: %s: %w", wrong.Column, wrong.Found, advice)
 	}
 	return r
 }
@@ -230,3 +255,5 @@ func (s *scanner) beginsJSON() bool {
 // FormatError means that a file does not have the structure of its format, so that no more records can be read.
 // As the Fault of a record, it means that the later ones would be wrong.
 type FormatError struct{ error }
+
+func (e *FormatError) Unwrap() error { return e.error }

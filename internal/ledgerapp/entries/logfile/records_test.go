@@ -17,7 +17,11 @@ import (
 )
 
 // read returns each record as LINE=TEXT or LINE!FAULT, and the error after them.
-func read(r io.Reader, format Format, finished bool) (all []string, _ error) {
+func read(r io.Reader, format Format, finished bool) ([]string, error) {
+	return readWith(r, Options{Format: format, Finished: finished})
+}
+
+func readWith(r io.Reader, o Options) (all []string, _ error) {
 	text, compressed, err := Unpack(r)
 	if err == nil {
 		err = SkipNULs(text)
@@ -25,7 +29,8 @@ func read(r io.Reader, format Format, finished bool) (all []string, _ error) {
 	if err != nil {
 		return nil, err
 	}
-	for record, err := range Records(text, format, finished || compressed) {
+	o.Finished = o.Finished || compressed
+	for record, err := range Records(text, o) {
 		if record.Warning != "" {
 			all = append(all, "warning: "+record.Warning)
 		}
@@ -67,7 +72,10 @@ var samples = []struct {
 }{
 	{Text, "a Ċ😀\n\n  at b \n\"c\n", []string{"1=a Ċ😀", "3=  at b ", `4="c`}},
 	{JSONLines, " {\"a\": \"😀\"}\n\n[1]\n", []string{`1={"a": "😀"}`, "3=[1]"}},
-	{CSV, "\"z;\",a,\n1,\"x\r\"\"y\"\",\",\"5\"\" <\"\n\n,,\n", []string{`2={"z;":"1","a":"x\r\"y\",","column 3":"5\" <"}`, `5={"z;":"","a":"","column 3":""}`}},
+	{CSV, "\"z;\",a,\n1,\"x\r\"\"y\"\",\",\"5\"\" <\"\n\n,,\n", []string{`2={"z;":"1","a":"x\r\"y\",","column 3":"5\" <"}`}},
+	{CSV, "a, \"b, c\", d\n1, \" x, y\",  z \n , , \n", []string{`2={"a":"1","b, c":" x, y","d":"z"}`}},
+	{CSV, "a,b , c\n1, 2, 3 \n", []string{`2={"a":"1","b":" 2","c":" 3 "}`}},
+	{CSV, ";;\na;b\n;\n\"\";\"\"\n;,\n", []string{`5={"a":"","b":","}`}},
 	{CSV, "a;b\n1,5;\"ü;\"\n2;3\n", []string{`2={"a":"1,5","b":"ü;"}`, `3={"a":"2","b":"3"}`}},
 	{CSV, "a\tb\n1\t2\" \n", []string{`2={"a":"1","b":"2\" "}`}},
 	{CSV, "\"a\nb\"\n1\n", []string{`3={"a\nb":"1"}`}},
@@ -155,9 +163,12 @@ func TestBadAndUnfinishedRecordsAreNamed(t *testing.T) {
 		{CSV, false, "time,heat\n(s),[°C]\n", "2!it looks like the second row of a header"},
 		{CSV, false, "time,heat\ns,°C\n1,20.5\n", "warning: line 2 has only text above numbers"},
 		{CSV, false, "Report\nwho;paid\n", "2!it has several columns, but the header has one"},
-		{CSV, false, "Report\nMay\nwho;paid\n", "warning: line 3 has a semicolon"},
+		{CSV, false, "Report\nMay\nwho;paid\n", "3!it has several columns, but the header has one: if the lines above it are a title, pass --header-line 3"},
+		{CSV, false, "Report, May\n\nwho,when,paid\n", "pass --header-line 3"},
+		{CSV, false, "Report,,\nwho,when,paid\n", "with --header-line"},
+		{CSV, false, "said\n" + strings.Repeat("x\n", titleRowsMax) + "a;b\n", "warning: line 12 has a semicolon"},
 		{CSV, false, "a,a\n", `line 1, the header: two columns have the name "a"`},
-		{CSV, false, strings.Repeat(",", columnsMax) + "\n", "16385 columns"},
+		{CSV, false, strings.Repeat(",", columnsMax) + "a\n", "16385 columns"},
 		{CSV, false, "{\"a\":1}\n", "it is JSON"},
 		{JSONArray, false, "{}", "line 1: it does not begin a JSON array"},
 		{JSONArray, false, "[1,\n2", "1=1|line 2: the array is not closed"},
@@ -169,5 +180,31 @@ func TestBadAndUnfinishedRecordsAreNamed(t *testing.T) {
 		if got := strings.Join(append(all, fmt.Sprint(err)), "|"); !strings.Contains(got, c.want) {
 			t.Errorf("%.40q: got %.200q, want %q", c.text, got, c.want)
 		}
+	}
+}
+
+func TestOptionsReadWhatAFileDoesNotSay(t *testing.T) {
+	windows := testkit.Must(FindCodePage("Windows-1252"))
+	for _, c := range []struct {
+		Options
+		text, want string
+	}{
+		{Options{Format: CSV, HeaderLine: 3}, "\"5 disks\n\na;b\n1;2\n", `4={"a":"1","b":"2"}|<nil>`},
+		{Options{Format: CSV, HeaderLine: 3}, mark + "Title,\r\n,\r\na,b\r\n1,2\r\n", `4={"a":"1","b":"2"}|<nil>`},
+		{Options{Format: CSV, HeaderLine: 3}, "Title\n", "<nil>"},
+		{Options{Format: CSV, CodePage: windows}, "\x80,b\nK\xf6ln,1\nKöln,2\n", `2={"€":"Köln","b":"1"}|3={"€":"Köln","b":"2"}|<nil>`},
+		{Options{Format: Text, CodePage: windows}, "a\x81\n", "1!column 2: 0x81 is no character of Windows 1252|<nil>"},
+		{Options{Format: Text, CodePage: testkit.Must(FindCodePage("iso-8859-2"))}, "\xa3\xf3d\xbc\n", "1=Łódź|<nil>"},
+		{Options{Format: JSONArray, CodePage: windows}, "[\"\xe4\"]", `1="ä"|<nil>`},
+		{Options{Format: CSV, Literal: true}, "a, b\n1, 2\n,\n", `2={"a":"1"," b":" 2"}|3={"a":""," b":""}|<nil>`},
+	} {
+		all, err := readWith(iotest.OneByteReader(strings.NewReader(c.text)), c.Options)
+		if got := strings.Join(append(all, fmt.Sprint(err)), "|"); got != c.want {
+			t.Errorf("%q: got %q, want %q", c.text, got, c.want)
+		}
+	}
+	_, err := FindCodePage("IBM Code Page 037")
+	if err == nil {
+		t.Error("a code page with other line ends than ASCII is accepted")
 	}
 }

@@ -1,0 +1,73 @@
+package entries
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"synod/internal/lab/testkit"
+)
+
+// The lines in stored are what release 0.5.0 makes of each table. As JSON lines, they get the same source as they did there.
+func TestTableOfAnEarlierReleaseGoesOnWithoutDuplicates(t *testing.T) {
+	m := newMockLedger(t)
+	for name, c := range map[string]struct {
+		table, more  string
+		stored, want []string
+	}{
+		"spaces": {
+			"a, b\n1, x\n2, y\n", "3, z\n",
+			[]string{`{"a":"1"," b":" x"}`, `{"a":"2"," b":" y"}`},
+			[]string{`{"a":"3"," b":" z"}`},
+		},
+		"empty row": {
+			"a,b\n1,x\n,\n2,y\n", "3,z\n",
+			[]string{`{"a":"1","b":"x"}`, `{"a":"","b":""}`, `{"a":"2","b":"y"}`},
+			[]string{`{"a":"3","b":"z"}`},
+		},
+		"empty row later": {
+			"a,b\n1,x\n2,y\n", ",\n3,z\n",
+			[]string{`{"a":"1","b":"x"}`, `{"a":"2","b":"y"}`},
+			[]string{`{"a":"3","b":"z"}`},
+		},
+		"not begun": {"a, b\n1, x\n", ",\n2, y\n", nil, []string{`{"a":"1","b":"x"}`, `{"a":"2","b":"y"}`}},
+	} {
+		for _, way := range []string{"file", "keep", "source", "pipe"} {
+			u := m.user("ann").in(name + " " + way)
+			o := ImportOptions{Format: FormatJSONLines, Overlap: map[string]Overlap{"keep": OverlapKeep}[way]}
+			if way == "source" {
+				o.Source, o.Overlap = u.collection, OverlapKeep
+			}
+			testkit.NoError(t, u.run(o, 0, fileWith("t.csv", []byte(strings.Join(append(c.stored, ""), "\n")), time.Time{})))
+			o.Format = FormatCSV
+			for _, text := range []string{c.table, c.table + c.more, c.table + c.more} {
+				if way == "pipe" {
+					testkit.Must(u.ledger.Follow(t.Context(), "pipe", strings.NewReader(text), u.options(o)))
+				} else {
+					testkit.NoError(t, u.run(o, 0, fileWith("t.csv", []byte(text), time.Time{})))
+				}
+			}
+			got, _ := u.stored()
+			if want := slices.Concat(c.stored, c.want); !slices.Equal(got, want) {
+				t.Errorf("%s: got %q, want %q", u.collection, got, want)
+			}
+			if warned := strings.Contains(u.warnings, "an earlier release has begun"); warned != (name == "spaces" || name == "empty row") {
+				t.Errorf("%s: got the warnings %q", u.collection, u.warnings)
+			}
+		}
+	}
+}
+
+func TestDownloadThatOverlapsRowsWithSpacesSkipsThem(t *testing.T) {
+	u := newMockLedger(t).user("ann").in("orders")
+	stored := []string{`{"a":"1"," b":" x"}`, `{"a":"2"," b":" y"}`, `{"a":"3"," b":" z"}`}
+	testkit.NoError(t, u.run(ImportOptions{Format: FormatJSONLines}, 0, fileWith("old", []byte(strings.Join(stored, "\n")), time.Time{})))
+	for range 2 {
+		testkit.NoError(t, u.run(ImportOptions{Format: FormatCSV, Overlap: OverlapSkip}, 0, fileWith("new", []byte("a, b\n2, y\n3, z\n4, w\n"), time.Time{})))
+	}
+	got, _ := u.stored()
+	if want := append(stored, `{"a":"4","b":"w"}`); !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
