@@ -5,7 +5,9 @@ import (
 	"strings"
 	"testing"
 
+	"synod/internal/consortium/readers"
 	"synod/internal/crypto/attest"
+	"synod/internal/store/founding"
 	"synod/internal/store/tables"
 )
 
@@ -39,6 +41,26 @@ func TestSealingIsComparedWithTheChoice(t *testing.T) {
 		c.compareSealing()
 		if len(c.result.Differences) != tc.differences {
 			t.Errorf("%s: got %v, want %d differences", name, c.result.Differences, tc.differences)
+		}
+	}
+}
+
+func TestOnlyAMatchingCharterRulesSealingOut(t *testing.T) {
+	keepers, first := &Charter{AfterReboot: "keepers", Operator: &Operator{}}, &founding.Statement{}
+	for name, tc := range map[string]struct {
+		check
+		want readers.Verdict
+	}{
+		"matches":             {check{charter: keepers, first: first}, readers.No},
+		"no charter":          {check{}, readers.Unknown},
+		"no statement":        {check{charter: keepers}, readers.Unknown},
+		"other rules":         {check{charter: keepers, first: first, excused: true}, readers.Unknown},
+		"accepted difference": {check{charter: keepers, first: first, result: Result{Differences: []Difference{{}}}}, readers.Unknown},
+		"chosen":              {check{charter: &Charter{AfterReboot: "sealed-resume", Operator: &Operator{}}}, readers.Yes},
+		"needs a vote":        {check{charter: &Charter{AfterReboot: "sealed-resume"}, first: first}, readers.Unknown},
+	} {
+		if got := tc.expectedSealing(); got != tc.want {
+			t.Errorf("%s: got %s, want %s", name, got, tc.want)
 		}
 	}
 }
