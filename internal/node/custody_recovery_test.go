@@ -196,13 +196,45 @@ func TestSealedSecretOpensNoOtherLedger(t *testing.T) {
 func TestSharesOpenNoSnapshotWithUsersClaim(t *testing.T) {
 	tier.Check(t)
 	t.Parallel()
+	real, next := forgeSnapshotWithUsersClaim(t)
+	testkit.NoError(t, os.CopyFS(next.path("ledger"), os.DirFS(real.path("ledger")))) // complete and unchanged
+	next.recoverHere()
+	next.governed()
+	next.pass(next.openAction(next.previous()))
+	next.wantSharesInVain("the ledger does not record the snapshot")
+}
+
+// A founding statement counts as the record of a snapshot. The host gets one for a forged snapshot by starting a
+// recovery, and gives the entries of that recovery to a second one.
+func TestSharesOpenNoSnapshotThatOnlyAnUnprovenRecoveryNames(t *testing.T) {
+	tier.Check(t)
+	t.Parallel()
+	_, first := forgeSnapshotWithUsersClaim(t)
+	first.recoverHere()
+	first.wantSnapshotRecorded(false)
+	first.allCommitted()
+
+	second := killed(first, first)[0]
+	second.machine = first.machine
+	for _, path := range testkit.Must(filepath.Glob(second.path("ledger/*.recovery"))) {
+		testkit.NoError(t, os.Rename(path, strings.TrimSuffix(path, ".recovery")))
+	}
+	second.recoverHere()
+	second.wantSnapshotRecorded(true) // by the key of the first recovery, whose statement warns members
+	second.pass(second.openAction(second.previous()))
+	second.wantSharesInVain("was not written by a node with this secret")
+}
+
+// forgeSnapshotWithUsersClaim returns a stopped service, and the files for its recovery from a forged snapshot, without a ledger.
+func forgeSnapshotWithUsersClaim(t *testing.T) (real, next *service) {
+	t.Helper()
 	notary := app.New("notary")
 	notary.Post("/digest", func(c *app.Context) error {
 		c.Tx().Put("public:digests", c.Request.Body, []byte("1"))
 		c.Claim([32]byte(c.Request.Body))
 		return nil
 	}, app.UserCert)
-	real := newService(t)
+	real = newService(t)
 	real.app = notary
 	real.on(allowedGuest(t))
 	real.launch(real.startCommand(), real.directories())
@@ -223,7 +255,7 @@ func TestSharesOpenNoSnapshotWithUsersClaim(t *testing.T) {
 	loader.Finish(loaded.TxID)
 	anySecret := secrets.NewChain()
 	anySecret.Set(1, secrets.SecretFrom(sha256.Sum256(nil)))
-	next := &service{t: t, app: notary, dir: t.TempDir(), members: real.members, shares: real.shares, user: real.user}
+	next = &service{t: t, app: notary, dir: t.TempDir(), members: real.members, shares: real.shares, user: real.user}
 	dir, err := snapshot.OpenDir(snapshot.Config{Main: next.path("snapshots"), FS: ledger.Disk()})
 	testkit.NoError(t, err)
 	pending, err := dir.Write(t.Context(), snapshot.State{Tx: forged.Begin(), Leaf: loaded.Leaf, ViewStarts: loaded.ViewStarts, Secrets: anySecret})
@@ -239,11 +271,6 @@ func TestSharesOpenNoSnapshotWithUsersClaim(t *testing.T) {
 	testkit.NoError(t, err)
 	next.write("previous.pem", real.ServiceCertificate())
 	testkit.NoError(t, real.stop())
-	testkit.NoError(t, os.CopyFS(next.path("ledger"), os.DirFS(real.path("ledger")))) // complete and unchanged
-
 	next.on(allowedGuest(t))
-	next.recoverHere()
-	next.governed()
-	next.pass(next.openAction(next.previous()))
-	next.wantSharesInVain("the ledger does not record the snapshot")
+	return real, next
 }

@@ -149,7 +149,6 @@ func (n *Node) makeSnapshotParts() {
 		Store:   n.store,
 		Tree:    n.tree,
 		Machine: n.machine,
-		Ledger:  n.ledger,
 	})
 	n.catchUp = filesync.NewCatchUp(n.initial, n.client, n.backfill, filesync.CatchUpDeps{
 		Config:       n.cfg,

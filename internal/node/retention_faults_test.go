@@ -13,6 +13,7 @@ import (
 	"synod/internal/lab/testkit"
 	"synod/internal/lab/testkit/tier"
 	"synod/internal/node/nodewire"
+	"synod/internal/store/founding"
 	"synod/internal/store/kv"
 	"synod/internal/store/ledger"
 	"synod/internal/store/tables"
@@ -53,14 +54,17 @@ func TestCommittedFilesAndTheBaseSurviveTwoRecoveries(t *testing.T) {
 	s.wantRecord(2, "after the first recovery")
 }
 
+// onEachPlatform has functions that open a service of one node.
+var onEachPlatform = map[string]func(*testing.T) *service{
+	"virtual":  func(t *testing.T) *service { s := startSealing(t); s.open(); return s },
+	"hardware": func(t *testing.T) *service { return openOn(t, allowedGuest(t)) },
+}
+
 // The managed service opens a recovered service only when all its nodes have joined.
 func TestNodesJoinASecondRecoveryFromTheSameBase(t *testing.T) {
 	tier.Check(t)
 	t.Parallel()
-	for name, open := range map[string]func(*testing.T) *service{
-		"virtual":  func(t *testing.T) *service { s := startSealing(t); s.open(); return s },
-		"hardware": func(t *testing.T) *service { return openOn(t, allowedGuest(t)) },
-	} {
+	for name, open := range onEachPlatform {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			s := open(t)
@@ -71,22 +75,119 @@ func TestNodesJoinASecondRecoveryFromTheSameBase(t *testing.T) {
 			s.reopen()
 			s.record(2, "after the first recovery")
 			s = s.recoverFromOnly(base)
-			s.governed()
-
-			joined := &service{t: t, app: s.app, dir: t.TempDir(), members: s.members, shares: s.shares, user: s.user, machine: s.machine}
-			joined.write("service_cert.pem", s.ServiceCertificate())
-			joined.joinAt(s)
-			joined.governed()
-			s.reopen()
-			joined.awaitErased(joined.nodes[0], cut)
-			joined.wantRecord(1, "only in the snapshot")
-			joined.wantRecord(2, "after the first recovery")
+			s.wantNodeToJoinAndOpen(cut)
 		})
+	}
+}
+
+// wantNodeToJoinAndOpen adds a node to the second recovery of a service that is pruned up to cut, and opens the service.
+func (s *service) wantNodeToJoinAndOpen(cut synod.SeqNo) {
+	s.t.Helper()
+	s.governed()
+	joined := &service{t: s.t, app: s.app, dir: s.t.TempDir(), members: s.members, shares: s.shares, user: s.user, machine: s.machine}
+	joined.write("service_cert.pem", s.ServiceCertificate())
+	joined.joinAt(s)
+	joined.governed()
+	s.reopen()
+	joined.awaitErased(joined.nodes[0], cut)
+	joined.wantRecord(1, "only in the snapshot")
+	joined.wantRecord(2, "after the first recovery")
+}
+
+// The first recovery writes its own entries in the place of the snapshot's evidence. Its founding statement is then
+// the only record of the only copy of the state.
+func TestUnrecordedSnapshotSurvivesFurtherRecoveries(t *testing.T) {
+	tier.Check(t)
+	t.Parallel()
+	for name, open := range onEachPlatform {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			s := open(t)
+			cut := s.record(1, "only in the snapshot").SeqNo
+			s.voteForCut(cut)
+			base := s.awaitErased(s.nodes[0], cut).Snapshot
+			s = s.killedWithOnly(base)
+			s.removeLedgerAfter(base)
+			s.recoverHere()
+			s.wantSnapshotRecorded(false)
+			s.reopen()
+			s.record(2, "after the first recovery")
+
+			s = s.recoverFromOnly(base)
+			s.wantSnapshotRecorded(true)
+			s.reopen()
+			s.record(3, "after the second recovery")
+
+			s = s.recoverFromOnly(base)
+			s.wantNodeToJoinAndOpen(cut)
+			s.wantRecord(3, "after the second recovery")
+		})
+	}
+}
+
+// A resume keeps the service's key, so the snapshot's receipt is still valid. But the newest secret no longer opens it.
+func TestUnrecordedSnapshotSurvivesASecondResume(t *testing.T) {
+	tier.Check(t)
+	t.Parallel()
+	s := startSealing(t)
+	s.open()
+	s.allowSealing(true)
+	early := t.TempDir()
+	testkit.NoError(t, s.copyRunning(early, "sealed"))
+	cut := s.record(1, "only in the snapshot").SeqNo
+	s.voteForCut(cut)
+	base := s.awaitErased(s.nodes[0], cut).Snapshot
+	s = s.killedWithOnly(base)
+	s.removeLedgerAfter(base)
+	testkit.NoError(t, os.RemoveAll(s.path("sealed"))) // later ones may know that the evidence was committed
+	testkit.NoError(t, os.Rename(filepath.Join(early, "sealed"), s.path("sealed")))
+	s.launch(s.resumeCommand(), s.directories())
+	s.wantSnapshotRecorded(false)
+	<-s.Opened()
+	s.record(2, "after the first resume")
+
+	s = s.killedWithOnly(base)
+	s.launch(s.resumeCommand(), s.directories())
+	s.wantSnapshotRecorded(true)
+	<-s.Opened()
+	s.wantRecord(1, "only in the snapshot")
+	s.wantRecord(2, "after the first resume")
+}
+
+// removeLedgerAfter leaves the ledger of a disk that had not got the evidence of a snapshot yet.
+func (s *service) removeLedgerAfter(snapshot string) {
+	s.t.Helper()
+	at, _ := ledger.ParseSnapshotName(snapshot)
+	for _, path := range testkit.Must(filepath.Glob(s.path("ledger/*"))) {
+		name, _ := ledger.ParseName(filepath.Base(path))
+		if name.Start > at.SeqNo {
+			testkit.NoError(s.t, os.Remove(path))
+		}
+	}
+}
+
+// wantSnapshotRecorded checks what the founding statement tells members about the snapshot.
+func (s *service) wantSnapshotRecorded(want bool) {
+	s.t.Helper()
+	s.governed()
+	tx := s.Store().Begin()
+	defer tx.Release()
+	previous := testkit.Must(founding.Parse(testkit.Must(founding.Current(tx)).Statement)).Previous
+	if previous.Snapshot == "" || previous.SnapshotRecorded != want {
+		s.t.Fatalf("got the snapshot %q, recorded: %v, want one with %v", previous.Snapshot, previous.SnapshotRecorded, want)
 	}
 }
 
 // recoverFromOnly is recover after a power cut that came before any later snapshot was written.
 func (s *service) recoverFromOnly(snapshot string) *service {
+	s.t.Helper()
+	next := s.killedWithOnly(snapshot)
+	next.recoverHere()
+	return next
+}
+
+// killedWithOnly returns the files of a killed service, without its other snapshots.
+func (s *service) killedWithOnly(snapshot string) *service {
 	s.t.Helper()
 	next := killed(s, s)[0]
 	next.machine = s.machine
@@ -95,7 +196,6 @@ func (s *service) recoverFromOnly(snapshot string) *service {
 			testkit.NoError(s.t, os.Remove(path))
 		}
 	}
-	next.recoverHere()
 	return next
 }
 

@@ -16,8 +16,8 @@ import (
 
 // If members have voted for retention, the nodes replace old ledger files by pruned ones, which cannot be replayed. A
 // snapshot is then the only copy of the earlier state. So a backup with a pruned file has a snapshot at or after the last
-// pruned entry, and the entry that records this snapshot. Without that entry, the restored service would not survive
-// a second recovery before its first own snapshot.
+// pruned entry, and the entry that records this snapshot. Without that entry, members would get a warning at the
+// restore, and keepers and verifying clients would not accept it.
 
 // ErrChanged means that the nodes have replaced or added files since they were listed. Another attempt may succeed.
 var ErrChanged = errors.New("the nodes' files have changed")

@@ -34,21 +34,29 @@ type Snapshot struct {
 	// Open loads the same snapshot again with these secrets, which checks its tag.
 	Open func(*secrets.Chain) error
 
-	needsRecord bool        // the node is unproven until recorded is set
-	received    bool        // the log has the entry with its digest; belongs to the replica's goroutine
-	recorded    atomic.Bool // and this entry is committed
+	needsRecord bool          // the node is unproven until recordedAt is set
+	receivedAt  synod.SeqNo   // the log's first entry with its digest, or 0; belongs to the replica's goroutine
+	recordedAt  atomic.Uint64 // the same, when this entry is committed
 }
 
-// isRecord reports whether a write has the snapshot's digest.
-func (s *Snapshot) isRecord(w kv.MapWrites) bool {
-	var row tables.SnapshotEvidence
-	return w.Name == tables.Snapshots && len(w.Writes) == 1 &&
-		json.Unmarshal(w.Writes[0].Value, &row) == nil && row.Hash == hex.EncodeToString(s.Digest[:])
-}
-
-// recordedUpTo reports whether the signature last covers the entry with the snapshot's digest.
+// recordedUpTo reports whether the signature last covers the entry with the snapshot's digest. A recovery's own
+// founding statement follows last, and so proves nothing to that recovery.
 func (s *Snapshot) recordedUpTo(last synod.SeqNo) bool {
-	return s.Evidence.SeqNo <= last && s.recorded.Load()
+	at := synod.SeqNo(s.recordedAt.Load())
+	return at != 0 && at <= last
+}
+
+// noteReceived sees each entry that is added to the log. That entry replaces all from its seqno on.
+func (s *Snapshot) noteReceived(seqno synod.SeqNo, ws *kv.WriteSet) {
+	if s.receivedAt != 0 && s.receivedAt < seqno {
+		return
+	}
+	s.receivedAt = 0
+	for _, w := range ws.Maps {
+		if s.IsRecord(seqno, w) {
+			s.receivedAt = seqno
+		}
+	}
 }
 
 // BeginsFrom tells the gate which snapshot the store has loaded, or nil. A receipt does not authenticate
@@ -78,17 +86,21 @@ func (g *Gate) BeginsFrom(s *Snapshot) error {
 }
 
 func (g *Gate) watchCommits() {
-	g.node.Store.OnCommit(tables.Snapshots, func(id synod.TxID, w kv.MapWrites) {
-		if s := g.snapshot.Load(); s != nil && id.SeqNo == s.Evidence.SeqNo {
-			s.recorded.Store(s.isRecord(w))
-		}
-	})
+	g.node.Store.OnCommit(tables.Snapshots, g.noteRecord)
+	g.node.Store.OnCommit(tables.Foundings, g.noteRecord)
 	g.node.Store.OnCommit(tables.Tree, func(id synod.TxID, _ kv.MapWrites) {
 		if id.SeqNo+1 == g.origin {
 			g.noteLastSignature()
 		}
 	})
 	g.node.Store.OnCommit(tables.Service, g.noteOpening)
+}
+
+// noteRecord keeps the first record, because the statement of a later recovery may name the snapshot again.
+func (g *Gate) noteRecord(id synod.TxID, w kv.MapWrites) {
+	if s := g.snapshot.Load(); s != nil && s.IsRecord(id.SeqNo, w) {
+		s.recordedAt.CompareAndSwap(0, uint64(id.SeqNo))
+	}
 }
 
 var errMisled = errors.New("the response to the join request said that the service is being recovered, but it is open: join again, through another node")
@@ -116,8 +128,8 @@ func (g *Gate) OnReceive(id synod.TxID, ws *kv.WriteSet) {
 		g.noteOldNodes(id, w)
 		g.noteExclusion(id, w)
 	}
-	if s := g.snapshot.Load(); s != nil && id.SeqNo == s.Evidence.SeqNo {
-		s.received = slices.ContainsFunc(ws.Maps, s.isRecord)
+	if s := g.snapshot.Load(); s != nil {
+		s.noteReceived(id.SeqNo, ws)
 	}
 }
 
@@ -132,7 +144,7 @@ func (g *Gate) Authenticated() error {
 }
 
 // lacksRecord reports whether the node still has to find the digest of its snapshot in the ledger.
-func (s *Snapshot) lacksRecord() bool { return s != nil && s.needsRecord && !s.recorded.Load() }
+func (s *Snapshot) lacksRecord() bool { return s != nil && s.needsRecord && s.recordedAt.Load() == 0 }
 
 // replaced reports whether a catch-up or a rollback has replaced the state of tx, which may have been
 // forged. Ask after reading the secrets: they may be those of the new state.

@@ -89,10 +89,7 @@ func (g *Gate) AwaitsRekey() bool {
 	if g.origin == 1 || !g.OnHardware() {
 		return false
 	}
-	tx, err := g.node.Store.BeginAt(g.node.Store.Compacted().SeqNo)
-	if err != nil {
-		return true
-	}
+	tx := g.node.Store.BeginCompacted()
 	defer tx.Release()
 	return rekeyFollows(tx)
 }
@@ -238,7 +235,7 @@ func (g *Gate) TakeRekey(id synod.TxID, ws *kv.WriteSet) (bool, error) {
 		return false, err
 	}
 	// The label covers the tree. Only the record ties the tables of a snapshot to that tree.
-	if s := g.snapshot.Load(); s.lacksRecord() && (!s.received || id.SeqNo <= s.Evidence.SeqNo) {
+	if s := g.snapshot.Load(); s.lacksRecord() && (s.receivedAt == 0 || id.SeqNo <= s.receivedAt) {
 		return false, s.unrecorded()
 	}
 	label := g.history(id, ws)

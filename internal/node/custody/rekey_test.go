@@ -97,6 +97,31 @@ func TestRekeyNeedsRecordOfSnapshot(t *testing.T) {
 	}
 }
 
+func TestRekeyFollowsTheStatementThatNamesTheSnapshot(t *testing.T) {
+	tier.Check(t)
+	for name, c := range map[string]struct {
+		digest byte // the statement names 1
+		later  synod.SeqNo
+		want   bool
+	}{
+		"in the place of the evidence": {1, 2, true},
+		"before the evidence":          {1, 100, true},
+		"after the evidence":           {1, 1, false},
+		"another digest":               {2, 100, false},
+	} {
+		p, n := openService(t)
+		n.join(p, &Snapshot{Proof: p.snapshot(c.digest, c.later)})
+		p.write(put("x"))
+		p.recoverFrom(p.snapshot(1, 0))
+		p.rekey()
+		p.commit()
+		err := n.follow(p)
+		if got := n.hasNewestSecretOf(p); got != c.want || (err == nil) != c.want || (n.Authenticated() == nil) != c.want {
+			t.Errorf("%s: got the new secret: %v (%v), proof: %v, want %v", name, got, err, n.Authenticated(), c.want)
+		}
+	}
+}
+
 // The host can stop the primary's clock, so that a due rekey does not come.
 func TestRetirementIsCompleteOnlyAfterItsRekey(t *testing.T) {
 	p, n := openService(t)

@@ -1,6 +1,8 @@
 package custody
 
 import (
+	"encoding/hex"
+	"encoding/json"
 	"errors"
 	"log/slog"
 	"testing"
@@ -11,6 +13,7 @@ import (
 	"synod/internal/crypto/identity"
 	"synod/internal/lab/testkit"
 	"synod/internal/lab/testkit/preparedkeys"
+	"synod/internal/store/founding"
 	"synod/internal/store/kv"
 	"synod/internal/store/ledger"
 	"synod/internal/store/snapshot"
@@ -111,8 +114,7 @@ func (n *testNode) commit() {
 // keysFor returns the response to a node's join request.
 func (n *testNode) keysFor(other *testNode) *Keys {
 	n.t.Helper()
-	tx, err := n.node.Store.BeginAt(n.node.Store.Compacted().SeqNo)
-	testkit.NoError(n.t, err)
+	tx := n.node.Store.BeginCompacted()
 	defer tx.Release()
 	keys, err := n.Release(tx, other.id)
 	testkit.NoError(n.t, err)
@@ -160,6 +162,17 @@ func (n *testNode) record(p snapshot.Proof) {
 	ws, err := p.Record()
 	testkit.NoError(n.t, err)
 	n.write(func(tx *kv.Tx) error { tx.Apply(ws); return nil })
+}
+
+// recoverFrom writes the founding statement of a recovery from a snapshot.
+func (n *testNode) recoverFrom(p snapshot.Proof) {
+	n.t.Helper()
+	previous := &founding.Previous{Last: n.node.Store.Tip(), Snapshot: hex.EncodeToString(p.Digest[:])}
+	text := testkit.Must(json.Marshal(founding.Statement{Version: founding.Version, Kind: founding.Recovery, Previous: previous}))
+	key := founding.RowKey(n.next().SeqNo)
+	n.write(func(tx *kv.Tx) error {
+		return tables.PutJSON(tx, tables.Foundings, key, tables.Founding{Statement: text})
+	})
 }
 
 func (n *testNode) hasNewestSecretOf(other *testNode) bool {

@@ -8,6 +8,7 @@ import (
 	"synod/internal/crypto/attest"
 	"synod/internal/lab/testkit"
 	"synod/internal/lab/testkit/tier"
+	"synod/internal/store/ledger"
 	"synod/internal/store/secrets"
 	"synod/internal/store/snapshot"
 )
@@ -64,9 +65,43 @@ func TestRecordAfterRecoveryProvesNoSnapshot(t *testing.T) {
 		joinRecoveryOf(t, first, twin)
 		testkit.NoError(t, twin.BeginsFrom(s))
 		testkit.NoError(t, twin.follow(first))
-		s.recorded.Store(true)
+		s.recordedAt.Store(uint64(s.Evidence.SeqNo))
 		if err := twin.restoreWith(secret); !errors.Is(err, ErrForged) {
 			t.Errorf("a snapshot %s: got %v, want %v", name, err, ErrForged)
+		}
+	}
+}
+
+// The host chooses the snapshot that a recovery names in its own founding statement.
+func TestOnlyAnEarlierStatementProvesASnapshot(t *testing.T) {
+	tier.Check(t)
+	for name, c := range map[string]struct {
+		digest  byte // the node's snapshot has 1
+		earlier bool
+		want    bool
+	}{
+		"of an earlier recovery": {1, true, true},
+		"of this recovery":       {1, false, false},
+		"for another snapshot":   {2, true, false},
+	} {
+		n, _ := openService(t)
+		_, secret := n.chain.Latest()
+		s := &Snapshot{Proof: n.snapshot(1, 100), Open: func(*secrets.Chain) error { return secrets.ErrAuthentication }}
+		testkit.NoError(t, n.BeginsFrom(s))
+		n.write(put("x"))
+		n.commit()
+		last := n.node.Tree.Last()
+		n.recoverFrom(n.snapshot(c.digest, 0))
+		n.commit()
+		if c.earlier {
+			last = n.node.Tree.Last()
+			n.recoverFrom(n.snapshot(1, 0))
+			n.commit()
+		}
+		testkit.NoError(t, n.node.Ledger.Append(1, n.log))
+		err := n.proveRecovered(secret, last, testkit.Must(ledger.ParseEntry(n.log[last-1])).Leaf())
+		if (err == nil) != c.want || errors.Is(err, ErrForged) == c.want {
+			t.Errorf("a statement %s: got %v, want a proof: %v", name, err, c.want)
 		}
 	}
 }
@@ -78,7 +113,9 @@ func TestTwinNeedsTheUnrecordedSnapshot(t *testing.T) {
 	for _, recorded := range []bool{true, false} {
 		first, twin := openService(t)
 		s := &Snapshot{Proof: snapshot.Proof{Entry: snapshot.Entry{SeqNo: 1}, Evidence: synod.TxID{View: 2, SeqNo: 2}}}
-		s.recorded.Store(recorded)
+		if recorded {
+			s.recordedAt.Store(2)
+		}
 		testkit.NoError(t, first.BeginsFrom(s))
 		joinRecoveryOf(t, first, twin)
 		twin.node.Claims.Platform = attest.PlatformSNP

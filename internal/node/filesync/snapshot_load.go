@@ -11,7 +11,6 @@ import (
 	"synod/internal/node/custody"
 	"synod/internal/node/join"
 	"synod/internal/store/kv"
-	"synod/internal/store/ledger"
 	"synod/internal/store/secrets"
 	"synod/internal/store/snapshot"
 	"synod/internal/store/tables"
@@ -19,7 +18,7 @@ import (
 )
 
 // SnapshotLoader loads the StartSnapshot, and belongs to the same goroutine. It is a separate part
-// because it needs the ledger, which can be opened only after the snapshot is chosen.
+// because it needs the backfill, whose ledger can be opened only after the snapshot is chosen.
 type SnapshotLoader struct {
 	SnapshotLoaderDeps
 	gate *custody.Gate
@@ -34,7 +33,6 @@ type SnapshotLoaderDeps struct {
 	Store   *kv.Store
 	Tree    *tree.Tree
 	Machine *apply.Machine
-	Ledger  *ledger.Log
 }
 
 // NewSnapshotLoader returns the loader of the chosen snapshot.
@@ -42,15 +40,12 @@ func NewSnapshotLoader(gate *custody.Gate, chosen *StartSnapshot, backfill *Back
 	return &SnapshotLoader{SnapshotLoaderDeps: deps, gate: gate, StartSnapshot: chosen, backfill: backfill}
 }
 
-// TrustWithLedger is trust, with the snapshot's evidence if the recovered ledger has it. A
-// snapshot of CCF 7 needs this if the ledger secret changed before its evidence.
+// TrustWithLedger is Trust for the private part of a recovery, when the recovered ledger is authenticated. If that ledger
+// records the snapshot, the evidence is not computed again. That would fail after a recovery that has dropped the
+// evidence, and for a snapshot of CCF 7 if the ledger secret changed before its evidence.
 func (s *SnapshotLoader) TrustWithLedger(f *snapshot.File) snapshot.Trust {
 	trust := s.Trust(f)
-	if at := f.Name.Evidence; trust.Evidence == nil && uint64(at) < s.Origin.Load() {
-		if raw, err := s.Ledger.Read(at, at, 0); err == nil {
-			trust.Evidence = func(synod.SeqNo) ([]byte, error) { return raw[0], nil }
-		}
-	}
+	trust.Recorded = s.gate.SnapshotRecorded(synod.SeqNo(s.Origin.Load()) - 1)
 	return trust
 }
 

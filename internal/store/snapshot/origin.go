@@ -21,8 +21,8 @@ import (
 type Origin struct {
 	Service string // PEM
 	// Evidence is nil if Service is the trusted identity. Otherwise both come from ledger files
-	// that are not verified yet, and Evidence is the entry that records the snapshot. The
-	// snapshot is trusted when a signature of the trusted identity covers this entry.
+	// that are not verified yet, and Evidence is the entry that records the snapshot; see
+	// Proof.IsRecord. The snapshot is trusted when a signature of the trusted identity covers this entry.
 	Evidence *ledger.Entry
 	// WholeLedger is set with Evidence if there are ledger files for all entries before the snapshot, and none
 	// is pruned.
@@ -32,11 +32,18 @@ type Origin struct {
 // Trust returns the values that the snapshot with this name must match.
 func (o Origin) Trust(name ledger.SnapshotName) Trust {
 	t := Trust{Service: []byte(o.Service), Name: name}
-	if o.Evidence != nil {
+	switch {
+	case o.Evidence == nil:
+	case isFounding(o.Evidence):
+		t.Recovery = o.Evidence
+	default:
 		t.Evidence = func(synod.SeqNo) ([]byte, error) { return o.Evidence.Raw, nil }
 	}
 	return t
 }
+
+// isFounding reports whether an entry is the first of a start, a recovery or a resume.
+func isFounding(e *ledger.Entry) bool { return len(statementIn(e).Writes) > 0 }
 
 // FindOrigin verifies a snapshot for the recovery of the service with the certificate trusted.
 // The snapshot can be from an earlier identity, if the ledger in dirs leads from it to the trusted
@@ -119,13 +126,15 @@ func (s *search) chunk(c ledger.Chunk) error {
 }
 
 func (s *search) entry(e *ledger.Entry) error {
-	if e.TxID.SeqNo == s.evidence && !e.Pruned {
+	if e.TxID.SeqNo == s.evidence && !e.Pruned && s.found.Evidence == nil {
 		s.found.Evidence = e
 	}
 	maps, err := kv.DecodeDomain(e.PublicMaps, true)
 	for _, m := range maps {
 		switch {
 		case err != nil || len(m.Writes) != 1:
+		case m.Name == tables.Foundings && e.TxID.SeqNo < s.evidence && s.found.Evidence == nil:
+			s.found.Evidence = e // this recovery has dropped the evidence
 		case m.Name == tables.PreviousServiceIdentity && s.found.Service == "":
 			err = json.Unmarshal(m.Writes[0].Value, &s.found.Service)
 		case m.Name == tables.Service:

@@ -2,14 +2,18 @@ package snapshot
 
 import (
 	"bytes"
+	"encoding/hex"
+	"encoding/json"
 	"errors"
 	"os"
 	"testing"
 
 	"synod"
 	"synod/internal/lab/testkit"
+	"synod/internal/store/founding"
 	"synod/internal/store/ledger"
 	"synod/internal/store/secrets"
+	"synod/internal/store/tables"
 	"synod/receipt"
 )
 
@@ -45,6 +49,23 @@ func TestFindOriginAcceptsOnlyGenuineSnapshots(t *testing.T) {
 		o, err := FindOrigin(bytes.NewReader(file), int64(len(file)), name, string(cert), []string{x.ledger})
 		if !errors.Is(err, x.want) || err == nil && o.Evidence.TxID.SeqNo != name.Evidence {
 			t.Errorf("%s: %v, want %v", what, err, x.want)
+		}
+	}
+}
+
+// The host can replace the file after FindOrigin, so each load compares it with the statement again.
+func TestStatementStandsOnlyForTheSnapshotThatItNames(t *testing.T) {
+	s := newService(t, 2)
+	file, trust := s.snapshot()
+	digest := testkit.Must(Verify(bytes.NewReader(file), int64(len(file)), trust)).Digest
+	for named, want := range map[string]error{hex.EncodeToString(digest[:]): nil, hex.EncodeToString(make([]byte, 32)): ErrEvidence, "": ErrEvidence} {
+		text := testkit.Must(json.Marshal(founding.Statement{Version: founding.Version, Previous: &founding.Previous{Last: s.sig.TxID, Snapshot: named}}))
+		s.set(tables.Foundings, founding.RowKey(trust.Name.Evidence), testkit.Must(json.Marshal(tables.Founding{Statement: text})))
+		first := testkit.Must(ledger.ParseEntry(s.entries[s.store.Tip().SeqNo]))
+		first.TxID.SeqNo = trust.Name.Evidence
+		_, err := loadBytes(file, Origin{Service: string(s.cert), Evidence: first}.Trust(trust.Name), nil)
+		if !errors.Is(err, want) {
+			t.Errorf("the statement names %q: got %v, want %v", named, err, want)
 		}
 	}
 }

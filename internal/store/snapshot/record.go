@@ -8,6 +8,7 @@ import (
 	"fmt"
 
 	"synod"
+	"synod/internal/store/founding"
 	"synod/internal/store/kv"
 	"synod/internal/store/ledger"
 	"synod/internal/store/secrets"
@@ -25,6 +26,52 @@ func (e Entry) Record() (*kv.WriteSet, error) {
 	return &kv.WriteSet{Maps: []kv.MapWrites{{
 		Name: tables.Snapshots, Writes: []kv.Write{{Key: tables.UnitKey(), Value: row}},
 	}}}, nil
+}
+
+// IsRecord reports whether a write of the entry at seqno records the snapshot. Usually that entry is the evidence. But a
+// recovery can begin from a snapshot although its ledger ends before the evidence. The recovery's own entries then take
+// the place of the evidence, and its founding statement is the only record.
+//
+// The host can make either entry. A record counts only if a signature covers it that the ledger secret has authenticated.
+func (p *Proof) IsRecord(seqno synod.SeqNo, w kv.MapWrites) bool {
+	if len(w.Writes) != 1 || seqno <= p.SeqNo || seqno > p.Evidence.SeqNo {
+		return false
+	}
+	digest := hex.EncodeToString(p.Digest[:])
+	switch w.Name {
+	case tables.Snapshots:
+		var row tables.SnapshotEvidence
+		err := json.Unmarshal(w.Writes[0].Value, &row)
+		return err == nil && seqno == p.Evidence.SeqNo && row.Hash == digest
+	case tables.Foundings:
+		return recoveredFrom(w.Writes[0].Value) == digest
+	}
+	return false
+}
+
+// recoveredFrom returns the digest of the snapshot that a row of tables.Foundings names, or "".
+func recoveredFrom(value []byte) string {
+	var row tables.Founding
+	err := json.Unmarshal(value, &row)
+	if err != nil {
+		return ""
+	}
+	statement, err := founding.Parse(row.Statement)
+	if err != nil || statement.Previous == nil {
+		return ""
+	}
+	return statement.Previous.Snapshot
+}
+
+// statementIn returns the write of a founding statement in an entry. It is empty if the entry has none.
+func statementIn(e *ledger.Entry) kv.MapWrites {
+	maps, _ := kv.DecodeDomain(e.PublicMaps, true) // an entry that cannot be read records nothing
+	for _, m := range maps {
+		if m.Name == tables.Foundings {
+			return m
+		}
+	}
+	return kv.MapWrites{}
 }
 
 // rebuilt checks, without the ledger, that the transaction of a receipt records a snapshot.

@@ -52,6 +52,12 @@ type Trust struct {
 	// both, the receipt could belong to a transaction of an application that lets users
 	// choose claims.
 	Evidence func(synod.SeqNo) ([]byte, error)
+	// Recovery, if set, is the first entry of a recovery that has dropped the evidence. Its
+	// founding statement must name this snapshot.
+	Recovery *ledger.Entry
+	// Recorded says that an authenticated ledger records Digest; see Proof.IsRecord. The
+	// evidence is then not checked again. It has no effect without Digest.
+	Recorded bool
 	// Running is the PEM certificate of the service that loads the snapshot, or "". Only
 	// if it has another key than Service can the snapshot be from CCF 7. Only then the
 	// weaker check of sameSecret is enough.
@@ -207,6 +213,12 @@ func (r *reader) source(from, to int64, open func([]byte)) *source {
 func (r *reader) check(chain *secrets.Chain) error {
 	if [32]byte(r.digest.Sum(nil)) != r.claims.ClaimsDigest {
 		return ErrDigest
+	}
+	if e := r.trust.Recovery; e != nil && !r.proof.IsRecord(e.TxID.SeqNo, statementIn(e)) {
+		return fmt.Errorf("%w: the recovery at %s has removed it from the ledger, and did not begin from this snapshot", ErrEvidence, e.TxID)
+	}
+	if r.trust.Recorded && r.trust.Digest == r.claims.ClaimsDigest {
+		return nil
 	}
 	var fault error
 	if r.trust.Evidence != nil {
