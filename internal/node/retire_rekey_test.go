@@ -33,10 +33,7 @@ func TestNodeWithCurrentSecretIsNotRemovable(t *testing.T) {
 	s.gone(leaving) // the host cuts it off, and keeps its memory
 	s.pass(removeAction(id))
 	s.poll("the commit of the retirement", func() error {
-		tx, err := s.Store().BeginAt(s.Store().Compacted().SeqNo)
-		if err != nil {
-			return err
-		}
+		tx := s.Store().BeginCompacted()
 		defer tx.Release()
 		if row, _ := core.Readable[tables.NodeInfo](tx, tables.Nodes, string(id)); !row.RetiredCommitted {
 			return fmt.Errorf("the node is %s", row.Status)

@@ -153,10 +153,7 @@ func (h *hosted) nodeIn(seat string) synod.NodeID {
 
 func readCommitted[T any](h *hosted, f func(tables.Reader) T) T {
 	store := pointerIn[kv.Store](reflect.ValueOf(h.furthest().Node).Elem().FieldByName("store"))
-	tx, err := store.BeginAt(store.Compacted().SeqNo)
-	if err != nil { // it has committed more meanwhile
-		return readCommitted(h, f)
-	}
+	tx := store.BeginCompacted()
 	defer tx.Release()
 	return f(tx)
 }

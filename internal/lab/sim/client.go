@@ -140,10 +140,7 @@ func (w *world) finish(op operation) {
 
 // valueAt is what a node has committed under a key.
 func (w *world) valueAt(n *node, k int) int {
-	tx, err := n.store.BeginAt(n.store.Compacted().SeqNo)
-	if err != nil {
-		panic(err)
-	}
+	tx := n.store.BeginCompacted()
 	defer tx.Release()
 	b, found := tx.Get(records, key(uint64(k)))
 	if !found {

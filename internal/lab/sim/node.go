@@ -180,10 +180,7 @@ func key(name uint64) []byte { return []byte(strconv.FormatUint(name, 10)) }
 
 // wanted is the membership that the committed table asks for.
 func (n *node) wanted() consensus.Membership {
-	tx, err := n.store.BeginAt(n.store.Compacted().SeqNo)
-	if err != nil {
-		return nil
-	}
+	tx := n.store.BeginCompacted()
 	defer tx.Release()
 	m := consensus.Membership{}
 	tx.ForEach(members, func(k, v []byte) bool {

@@ -188,10 +188,7 @@ func joinVersion(spoken *Versions) (int, error) {
 // networkInfo returns the service's secrets for a trusted node, or nil until the trust is
 // committed.
 func (a *Admission) networkInfo(id synod.NodeID) (*networkInfo, error) {
-	tx, err := a.Store.BeginAt(a.Store.Compacted().SeqNo)
-	if err != nil {
-		return nil, err
-	}
+	tx := a.Store.BeginCompacted()
 	defer tx.Release()
 	keys, err := a.gate.Release(tx, id)
 	if keys == nil {

@@ -80,10 +80,7 @@ func (s *PolicyWatch) allowedProducts() []snp.Product {
 			all = append(all, p)
 		}
 	}
-	tx, err := s.Store.BeginAt(s.Store.Compacted().SeqNo)
-	if err != nil {
-		return all
-	}
+	tx := s.Store.BeginCompacted()
 	defer tx.Release()
 	tx.ForEach(tables.SNPTCBVersions, func(cpuid, _ []byte) bool {
 		if p, err := snp.ProductOf(string(cpuid)); err == nil && !slices.Contains(all, p) {
@@ -95,10 +92,7 @@ func (s *PolicyWatch) allowedProducts() []snp.Product {
 }
 
 func (s *PolicyWatch) compare(ctx context.Context) error {
-	tx, err := s.Store.BeginAt(s.Store.Compacted().SeqNo)
-	if err != nil {
-		return err
-	}
+	tx := s.Store.BeginCompacted()
 	defer tx.Release()
 	info, _, err := tables.GetJSON[tables.NodeInfo](tx, tables.Nodes, []byte(s.Self))
 	if err != nil || info.Status != tables.NodeTrusted {

@@ -51,10 +51,7 @@ func (s *PolicyWatch) CountTCBWarnings() *int {
 	if s.Outlook.Load() == nil {
 		return nil
 	}
-	tx, err := s.Store.BeginAt(s.Store.Compacted().SeqNo)
-	if err != nil {
-		return nil // a commit has overtaken this reading; the next one succeeds
-	}
+	tx := s.Store.BeginCompacted()
 	defer tx.Release()
 	return new(len(s.tcbWarnings(tx)))
 }

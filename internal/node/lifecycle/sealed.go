@@ -181,10 +181,7 @@ func (s *Sealer) seal(ctx context.Context) error {
 	if !s.State.Established() {
 		return nil
 	}
-	tx, err := s.Store.BeginAt(s.Store.Compacted().SeqNo)
-	if err != nil {
-		return err
-	}
+	tx := s.Store.BeginCompacted()
 	defer tx.Release()
 	allowed, err := sealing.Allowed(tx)
 	if err != nil {
@@ -225,10 +222,7 @@ func (s *Sealer) sealOpening() error {
 	if path == "" || !s.Platform.CanSeal() {
 		return nil
 	}
-	committed, err := s.Store.BeginAt(s.Store.Compacted().SeqNo)
-	if err != nil {
-		return err
-	}
+	committed := s.Store.BeginCompacted()
 	defer committed.Release()
 	allowed, err := sealing.Allowed(committed)
 	if err != nil || allowed == 0 {

@@ -115,10 +115,7 @@ func (n *API) deleteNode(c *app.Context) (bool, error) {
 	if !c.Tx().Has(tables.Nodes, []byte(id)) {
 		return false, synod.Errorf(404, synod.CodeResourceNotFound, "No such node")
 	}
-	committed, err := n.Store.BeginAt(n.Store.Compacted().SeqNo)
-	if err != nil {
-		return false, err
-	}
+	committed := n.Store.BeginCompacted()
 	defer committed.Release()
 	info, _, err := tables.GetJSON[tables.NodeInfo](committed, tables.Nodes, []byte(id))
 	if err != nil {
@@ -145,14 +142,11 @@ func (n *API) isRemovable(committed *kv.Tx, id string, info *tables.NodeInfo) bo
 // committed counts: any primary from here on then knows that it must not count
 // on them.
 func (n *API) removableNodes(c *app.Context) (*nodewire.Nodes, error) {
-	committed, err := n.Store.BeginAt(n.Store.Compacted().SeqNo)
-	if err != nil {
-		return nil, err
-	}
+	committed := n.Store.BeginCompacted()
 	defer committed.Release()
 	nodes := []nodewire.NodeInfo{}
 	var failure error
-	err = tables.EachJSON(c.Tx(), tables.Nodes, func(id string, _ tables.NodeInfo) bool {
+	err := tables.EachJSON(c.Tx(), tables.Nodes, func(id string, _ tables.NodeInfo) bool {
 		var info tables.NodeInfo
 		if info, _, failure = tables.GetJSON[tables.NodeInfo](committed, tables.Nodes, []byte(id)); failure != nil {
 			return false
