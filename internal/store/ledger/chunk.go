@@ -57,7 +57,7 @@ func findTable(r io.ReaderAt, size int64) (table, count int64, err error) {
 		return 0, 0, err
 	}
 	if string(header[:]) == prunedMagic {
-		return 0, 0, corrupt(0, 0, "the file is pruned, so its entries cannot be replayed: a later snapshot has their state")
+		return 0, 0, &CorruptError{Pruned: true, Reason: "the file is pruned, so its entries cannot be replayed: a later snapshot has their state"}
 	}
 	offset := binary.LittleEndian.Uint64(header[:])
 	if offset == 0 {

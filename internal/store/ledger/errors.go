@@ -33,6 +33,7 @@ type CorruptError struct {
 	SeqNo  synod.SeqNo // the affected entry; 0 if unknown
 	Reason string
 	Tail   bool   // the open chunk ends here with an incomplete entry, which Open removes
+	Pruned bool   // the file is a pruned one, but was opened as a whole one
 	Hint   string // advice for the operator; can be empty
 }
 

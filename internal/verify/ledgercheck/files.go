@@ -9,7 +9,6 @@ import (
 	"io"
 	"os"
 	"path/filepath"
-	"strings"
 
 	"synod"
 	"synod/internal/store/hostfile"
@@ -147,7 +146,7 @@ func inFile(err error, file string) error {
 	switch {
 	case name.Pruned > 0:
 		advice = "this is not the pruned file that its name says, so it was renamed, swapped or changed: restore it from a backup or another node"
-	case strings.HasPrefix(bad.Reason, "the file is pruned"):
+	case bad.Pruned:
 		advice = "this pruned file has the name of a whole one: give it back its name, which ends in .pruned_ and a number, or restore it from a backup or another node"
 	}
 	bad.Hint = cmp.Or(bad.Hint, advice)
