@@ -44,7 +44,7 @@ func FindErasure(ctx context.Context, cl *client.Client) (*Erasure, error) {
 }
 
 func (e *Erasure) String() string {
-	text := e.Report.String()
+	text := e.Describe(erasure.SubjectOf(e.IsLedger))
 	if e.HasSeats && e.Horizon > 0 {
 		text += " Not checked: the earlier ledgers that hosts keep in their seats' directories."
 	}
@@ -52,7 +52,7 @@ func (e *Erasure) String() string {
 		text += " This does not count the files of the retired " + named(e.Retired) + "."
 	}
 	if e.IsLedger {
-		text = erasure.InLedgerWords(text) + " " + erasure.LedgerNote
+		text += " " + erasure.LedgerNote
 	}
 	return text
 }

@@ -8,6 +8,8 @@ type Retention struct {
 	// Horizon is the last entry of those whose applications' transactions go. RecordedAt is the entry that has moved it.
 	Horizon    uint64 `json:"horizon,omitempty"`
 	RecordedAt uint64 `json:"recordedAt,omitempty"`
+	// Origin is the first entry after the service's last recovery or resume. A pruned backup needs a snapshot from there on.
+	Origin uint64 `json:"origin,omitempty"`
 	// Pruned is up to where the primary, from which the server reads files, has erased its own.
 	Pruned     uint64 `json:"pruned,omitempty"`
 	PrunedTime int64  `json:"prunedTime,omitempty"`

@@ -9,6 +9,7 @@ import (
 	"synod/internal/managed/provision/driver"
 	"synod/internal/managed/provision/plan"
 	"synod/internal/managed/provision/release"
+	"synod/internal/node/nodewire/erasure"
 )
 
 // observe reads the state of the network and its nodes into w.seen.
@@ -31,7 +32,7 @@ func (w *worker) observe(ctx context.Context) error {
 		return err
 	}
 	o.OpenRefused, o.SetAside, o.NotJoined = w.openRefused, w.net.Status.SetAside, w.notJoined
-	o.Retention = w.net.Status.Retention
+	o.Retention, o.Erases = w.net.Status.Retention, erasure.SubjectOf(w.net.Desired.Kind == model.KindLedger)
 	w.recordRetention(o)
 	o.HasOldDisks = true // until the driver has told
 	if w.m.o.LogExport != nil {

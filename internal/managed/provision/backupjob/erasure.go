@@ -206,11 +206,9 @@ func (r *Runner) ReportErasure(n *model.Network, hasOldDisks bool) {
 	if last.service != model.ServiceKey(s.ServiceCertificate) {
 		last = search{}
 	}
-	c := historyErased(*s.Retention, last, hasOldDisks)
-	if n.Desired.Kind == model.KindLedger {
-		c.Message = erasure.InLedgerWords(c.Message)
-	}
-	if n.Desired.Kind == model.KindLedger && s.Retention.Erased > 0 {
+	isLedger := n.Desired.Kind == model.KindLedger
+	c := historyErased(erasure.SubjectOf(isLedger), *s.Retention, last, hasOldDisks)
+	if isLedger && s.Retention.Erased > 0 {
 		c.Message += " " + erasure.LedgerNote
 	}
 	s.Conditions = replaceCondition(slices.Clone(s.Conditions), c, r.o.Now())
@@ -218,22 +216,22 @@ func (r *Runner) ReportErasure(n *model.Network, hasOldDisks bool) {
 
 // historyErased is True if no copy has what members have voted to erase. With a period, the copies always lag behind
 // the horizon, so then any date will do.
-func historyErased(voted model.Retention, s search, hasOldDisks bool) model.Condition {
+func historyErased(what erasure.Subject, voted model.Retention, s search, hasOldDisks bool) model.Condition {
 	says := func(status, reason string, sentences ...string) model.Condition {
 		sentences = slices.DeleteFunc(append(sentences, voted.Obstacles), func(text string) bool { return text == "" })
 		return model.Condition{Type: model.ConditionHistoryErased, Status: status, Reason: reason, Message: strings.Join(sentences, " ")}
 	}
 	nodes := backup.Erased{SeqNo: synod.SeqNo(voted.Erased), Time: voted.ErasedTime}
-	onNoNode := "Rows deleted " + erasure.Before(nodes.SeqNo, nodes.Time) + " are on no node"
+	onNoNode := what.Before(nodes.SeqNo, nodes.Time) + " are on no node"
 	switch {
 	case voted.Horizon == 0:
 		return says("False", "NothingDue", "Members have voted for retention. Nothing is erased yet.")
 	case voted.Silent:
-		return says("Unknown", "NotChecked", "Deleted rows are not known to be gone.")
+		return says("Unknown", "NotChecked", what.All+" are not known to be gone.")
 	case voted.Erased == 0:
 		return says("False", "OnNodes")
 	case hasOldDisks:
-		return says("False", "OnKeptDisks", "Deleted rows may still be on disks that were kept after a restore, a recovery or a deletion. Nothing prunes these: delete them.")
+		return says("False", "OnKeptDisks", what.All+" may still be on disks that were kept after a restore, a recovery or a deletion. Nothing prunes these: delete them.")
 	case s.failure != "":
 		return says("Unknown", "CheckFailed", onNoNode+".", "The backups cannot be checked: "+s.failure+".")
 	case s.read.IsZero():
@@ -245,7 +243,7 @@ func historyErased(voted model.Retention, s search, hasOldDisks bool) model.Cond
 	if nodes.SeqNo < all.SeqNo {
 		all = nodes
 	}
-	sentences := []string{"Rows deleted " + erasure.Before(all.SeqNo, all.Time) + " are on no node and in none of this network's backups on this server."}
+	sentences := []string{what.Before(all.SeqNo, all.Time) + " are on no node and in none of this network's backups on this server."}
 	if s.found.Holder != "" {
 		sentences = append(sentences, "Later ones may still be in "+s.found.Holder+".")
 	}

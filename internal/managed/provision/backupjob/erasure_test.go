@@ -13,6 +13,7 @@ import (
 	"synod/internal/lab/testkit"
 	"synod/internal/managed/backup"
 	"synod/internal/managed/model"
+	"synod/internal/node/nodewire/erasure"
 	"synod/internal/store/ledger/ledgertest"
 )
 
@@ -47,7 +48,7 @@ func TestHistoryErasedNeverClaimsMoreThanIsKnown(t *testing.T) {
 		"a node has a copy": {model.Retention{Horizon: 50, Obstacles: "Node 2."}, clean, false, "False OnNodes", false, "Node 2."},
 		"only a vote":       {model.Retention{PeriodSeconds: 60}, search{}, false, "False NothingDue", false, "Nothing is erased"},
 	} {
-		c := historyErased(tt.voted, tt.found, tt.oldDisks)
+		c := historyErased(erasure.Rows, tt.voted, tt.found, tt.oldDisks)
 		if c.Status+" "+c.Reason != tt.want || strings.Contains(c.Message, promise) != tt.promises || !strings.Contains(c.Message, tt.says) {
 			t.Errorf("%s: got %+v, want %s with %q", name, c, tt.want, tt.says)
 		}

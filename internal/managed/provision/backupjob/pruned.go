@@ -72,13 +72,15 @@ func (r *Runner) awaitPruning(ctx context.Context, n model.Network) nodewire.Ret
 }
 
 // setRetention tells a backup what it must know of a pruned ledger. The certificate does not show a sealed resume, so it
-// asks where the service began.
+// asks where the service began. Without a response, it takes what the status has: the backup would otherwise keep a
+// snapshot from before the last recovery, which nodes on hardware refuse.
 func (r *Runner) setRetention(ctx context.Context, n model.Network, about *backup.About, from nodewire.Retention) {
 	about.Horizon = from.Horizon
 	about.Erased = backup.Erased{SeqNo: from.Erased, Time: from.ErasedTime}
 	if from.Horizon == 0 {
 		return
 	}
+	about.Origin = synod.SeqNo(n.Status.Retention.OrZero().Origin)
 	var network nodewire.Network
 	responded := r.askPrimary(ctx, n, "/node/network", &network)
 	if responded && network.CurrentServiceCreateTxID != nil {

@@ -32,3 +32,20 @@ func TestBackupLearnsOfTheLastRecoveryOnlyWithAHorizon(t *testing.T) {
 		}
 	}
 }
+
+func TestBackupKnowsTheLastRecoveryWithoutAPrimary(t *testing.T) {
+	t.Parallel()
+	address, service := provisiontest.NewNode(t, func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusInternalServerError) })
+	r := New(Options{Operator: loadOperator(t, member.Options{Dir: t.TempDir()})})
+	for name, nodes := range map[string][]model.NodeStatus{"no primary": nil, "one that fails": {{Role: model.RolePrimary, Address: address}}} {
+		n := model.Network{ID: testID, Status: model.Status{
+			ServiceCertificate: service, ServiceStatus: string(tables.ServiceOpen), Nodes: nodes,
+			Retention: &model.Retention{Horizon: 15, Origin: 135},
+		}}
+		var about backup.About
+		r.setRetention(t.Context(), n, &about, retentionOf(n))
+		if about.Origin != 135 {
+			t.Errorf("%s: got %d, want 135", name, about.Origin)
+		}
+	}
+}

@@ -69,9 +69,9 @@ func readNodeRows(ctx context.Context, c *client.Client, path string) ([]nodeRow
 
 // readNetwork reads the state of the service and of its nodes.
 func (w *Watcher) readNetwork(ctx context.Context, c *client.Client, o *plan.Observed) error {
-	network, err := c.Network(ctx)
-	if err != nil {
-		return err
+	var network nodewire.Network
+	if _, err := c.Get(ctx, "/node/network", &network); err != nil {
+		return fmt.Errorf("network: %w", err)
 	}
 	var previous nodewire.PreviousIdentity
 	if s := tables.ServiceStatus(network.ServiceStatus); s == tables.ServiceRecovering || s == tables.ServiceWaitingForRecoveryShares {
@@ -94,6 +94,9 @@ func (w *Watcher) readNetwork(ctx context.Context, c *client.Client, o *plan.Obs
 	o.Service.Key = model.ServiceKey(network.ServiceCertificate)
 	o.Service.Known, o.Service.Status, o.Service.Certificate = true, tables.ServiceStatus(network.ServiceStatus), network.ServiceCertificate
 	o.Service.NotBefore, o.Service.NotAfter = cert.NotBefore, cert.NotAfter
+	if first := network.CurrentServiceCreateTxID; first != nil {
+		o.Service.Origin = uint64(first.SeqNo)
+	}
 	o.Service.Recovers = previous.PreviousServiceIdentity
 	matchNodes(o, w.network, all, removable)
 	for i, f := range o.Foreign {

@@ -42,7 +42,7 @@ func (w *Watcher) describeRetention(o *plan.Observed) {
 	}
 	o.Retention = &model.Retention{
 		PeriodSeconds: own.PeriodSeconds, UpTo: uint64(own.UpTo), Horizon: uint64(own.Horizon), RecordedAt: uint64(own.RecordedAt),
-		Pruned: uint64(own.Erased), PrunedTime: own.ErasedTime, Erased: uint64(all.Erased), ErasedTime: all.ErasedTime,
-		Silent: len(all.Unknown) > 0, Obstacles: strings.Join(all.Obstacles(), " "),
+		Origin: o.Service.Origin, Pruned: uint64(own.Erased), PrunedTime: own.ErasedTime, Erased: uint64(all.Erased), ErasedTime: all.ErasedTime,
+		Silent: len(all.Unknown) > 0, Obstacles: strings.Join(all.Obstacles(o.Erases), " "),
 	}
 }

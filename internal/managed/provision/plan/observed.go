@@ -9,6 +9,7 @@ import (
 	"synod/internal/managed/provision/driver"
 	"synod/internal/managed/provision/release"
 	"synod/internal/node/nodewire"
+	"synod/internal/node/nodewire/erasure"
 	"synod/internal/node/nodewire/headroom"
 	"synod/internal/store/tables"
 )
@@ -113,6 +114,8 @@ type Service struct {
 	NotAfter    time.Time
 	Primary     string   // node ID, "" while there is none
 	Voters      []string // node IDs
+	// Origin is the service's first entry, or that of its last recovery or resume.
+	Origin uint64
 	// Recovers is the certificate of the last service in the ledger, PEM; "" unless a recovery is under way.
 	Recovers string
 	// Readers are the IDs of the read replicas that get the ledger; nil if the release has no read replicas.
@@ -285,6 +288,8 @@ type Observed struct {
 	KeptReason, KeptMessage string
 	// Retention is nil without a vote for it. While no primary tells, it is that of the last status.
 	Retention *model.Retention
+	// Erases names what retention erases in this kind of network.
+	Erases erasure.Subject
 	// TargetTooOld says why nodes of Target cannot use the pruned ledger, or is "".
 	TargetTooOld string
 	// HasOldDisks is true unless no disks are kept that no node prunes. The driver is asked only after such a vote.

@@ -15,9 +15,32 @@ import (
 // LedgerNote follows a report on the ready-made ledger, which keeps these in its state.
 const LedgerNote = "Names of collections, tags and digests of sources stay."
 
-// InLedgerWords rewords a report for the ready-made ledger, which deletes no rows: its entries are the transactions that go.
-func InLedgerWords(report string) string {
-	return strings.NewReplacer("Rows deleted ", "Entries written ", "Deleted rows ", "Old entries ").Replace(report)
+// Subject names what goes, at the beginning of a sentence.
+type Subject struct {
+	All   string
+	dated string // a time or a transaction follows
+}
+
+// The subjects. The ready-made ledger deletes no rows: its entries are the transactions that go.
+var (
+	Rows    = Subject{All: "Deleted rows", dated: "Rows deleted"}
+	Entries = Subject{All: "Old entries", dated: "Entries written"}
+)
+
+// SubjectOf returns the subject for the ready-made ledger, or for another application.
+func SubjectOf(isLedger bool) Subject {
+	if isLedger {
+		return Entries
+	}
+	return Rows
+}
+
+// Before names the part up to a place in the ledger: by its time, or by its transaction if the time is 0.
+func (s Subject) Before(seqno synod.SeqNo, seconds int64) string {
+	if seconds == 0 {
+		return fmt.Sprintf("%s up to transaction %d", s.dated, seqno)
+	}
+	return s.dated + " before " + words.Instant(time.Unix(seconds, 0))
 }
 
 // loggedID matches a node's ID as its log has it.
@@ -99,23 +122,23 @@ func newestOf(nodes []Node) (newest *nodewire.Retention) {
 	return newest
 }
 
-// String returns whole sentences. They contain texts of nodes, so escape them for a terminal.
-func (r *Report) String() string {
-	return strings.Join(slices.Concat([]string{r.outcome()}, r.Obstacles(), []string{r.Policy()}), " ")
+// Describe returns whole sentences. They contain texts of nodes, so escape them for a terminal.
+func (r *Report) Describe(what Subject) string {
+	return strings.Join(slices.Concat([]string{r.outcome(what)}, r.Obstacles(what), []string{r.Policy()}), " ")
 }
 
-func (r *Report) outcome() string {
+func (r *Report) outcome(what Subject) string {
 	switch {
 	case r.Erased > 0:
-		return "Rows deleted " + Before(r.Erased, r.ErasedTime) + " are on no node."
+		return what.Before(r.Erased, r.ErasedTime) + " are on no node."
 	case r.Horizon > 0:
-		return "Deleted rows are not yet known to be gone."
+		return what.All + " are not yet known to be gone."
 	}
 	return "Nothing is erased yet."
 }
 
 // Obstacles has a sentence for each thing that keeps deleted rows on a node.
-func (r *Report) Obstacles() (sentences []string) {
+func (r *Report) Obstacles(what Subject) (sentences []string) {
 	if len(r.Unknown) > 0 && r.Horizon > 0 {
 		sentences = append(sentences, "They may still be on "+strings.Join(r.Unknown, ", ")+", which could not be asked.")
 	}
@@ -125,7 +148,7 @@ func (r *Report) Obstacles() (sentences []string) {
 			if len(d.Copies) > 0 {
 				where += fmt.Sprintf(", in files that it may not remove: %.1000s", strings.Join(d.Copies, ", "))
 			}
-			sentences = append(sentences, "Rows deleted "+Before(r.Horizon, r.HorizonTime)+" are still on "+where+".")
+			sentences = append(sentences, what.Before(r.Horizon, r.HorizonTime)+" are still on "+where+".")
 		}
 		if d.Waiting != "" {
 			sentences = append(sentences, fmt.Sprintf("Retention waits on %s: %.300s.", d.Node, strings.TrimSuffix(withShortIDs(d.Waiting), ".")))
@@ -143,12 +166,4 @@ func (r *Report) Policy() string {
 		return fmt.Sprintf("Members have voted to let transactions up to %d go.", r.UpTo)
 	}
 	return "No more will go without a vote."
-}
-
-// Before names a place in the ledger: by its time, or by its transaction if the time is 0.
-func Before(seqno synod.SeqNo, seconds int64) string {
-	if seconds == 0 {
-		return fmt.Sprintf("up to transaction %d", seqno)
-	}
-	return "before " + words.Instant(time.Unix(seconds, 0))
 }

@@ -30,7 +30,7 @@ func TestOnlyWhatAllNodesHaveErasedCounts(t *testing.T) {
 	} {
 		want += " Transactions go after 30 days."
 		for _, nodes := range [][]erasure.Node{{done, other}, {other, done}} {
-			got := erasure.Of(nodes).String()
+			got := erasure.Of(nodes).Describe(erasure.Rows)
 			if got != want {
 				t.Errorf("got %q, want %q", got, want)
 			}
@@ -46,7 +46,7 @@ func TestReportBeforeTheFirstMove(t *testing.T) {
 	voted := &nodewire.Retention{UpTo: 7, Waiting: "node " + synod.NodeID(strings.Repeat("ab", 32)).String() + " is of an earlier release"}
 	got = erasure.Of([]erasure.Node{{Name: "node 1", Responded: true, Retention: voted}})
 	const want = "Nothing is erased yet. Retention waits on node 1: node abababababab is of an earlier release. Members have voted to let transactions up to 7 go."
-	if got.String() != want {
+	if got.Describe(erasure.Rows) != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }
