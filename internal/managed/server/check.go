@@ -24,6 +24,7 @@ import (
 	"synod/internal/base/textfile"
 	"synod/internal/image/vm"
 	"synod/internal/managed/model"
+	"synod/internal/managed/provision/endpoint"
 	"synod/internal/managed/provision/release"
 	"synod/internal/managed/server/credentials"
 	"synod/internal/net/transport"
@@ -196,6 +197,13 @@ func (s *Server) checkPorts(ctx context.Context) Finding {
 	if to <= from || to > 1<<16 {
 		return failed("correct endpoint.portsFrom and portsTo in the configuration", "invalid range of ports for networks: %d to %d", from, to-1)
 	}
+	used, err := s.readHosts()
+	if err == nil {
+		_, err = s.sharedPort(cmp.Or(s.Config.PublicURL, "https://"+s.Config.Listen), used)
+	}
+	if err != nil {
+		return failed(hint.Of(err), "%v", err)
+	}
 	tries, free := min(20, to-from), 0
 	for port := from; port < from+tries; port++ {
 		l, err := (&net.ListenConfig{}).Listen(ctx, "tcp", net.JoinHostPort(bind, strconv.Itoa(port)))
@@ -249,6 +257,10 @@ func (s *Server) checkCertificates(context.Context) Finding {
 		pair, err := credentials.LoadKeyPair(c, s.Config.TLS.Key)
 		if err != nil {
 			return failed("correct tls.certificate and tls.key in the configuration", "%v", err)
+		}
+		err = checkCoverage(&endpoint.SharedPort{Domain: s.Config.Endpoint.Domain}, pair.Leaf)
+		if err != nil {
+			return failed(hint.Of(err), "the server's certificate: %v", err)
 		}
 		return certificateLife(pair.Leaf, "the server's certificate", "renew it; the server loads the new file automatically")
 	}
@@ -309,7 +321,14 @@ func (s *Server) checkIssuer(ctx context.Context) Finding {
 	if err != nil {
 		return failed("correct oidc.issuer", "%v", err)
 	}
-	resp, err := http.DefaultClient.Do(req)
+	web, err := s.Config.issuerClient()
+	if err != nil {
+		return failed("correct oidc.ca", "%v", err)
+	}
+	resp, err := web.Do(req)
+	if errors.As(err, new(*tls.CertificateVerificationError)) {
+		return failed("if the issuer's certificate is from a private CA, name that CA's certificate in oidc.ca", "%v", err)
+	}
 	if err != nil {
 		return failed("users cannot sign in with this issuer until it responds", "%v", err)
 	}

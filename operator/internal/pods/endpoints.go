@@ -83,6 +83,15 @@ func (e *serviceEndpoint) Address() string {
 	return hostPort(balancer, portService)
 }
 
+// NamedAddress implements endpoint.Endpoint.
+func (e *serviceEndpoint) NamedAddress() string {
+	resource, err := e.d.resource(e.ctx, e.k)
+	if err != nil || resource == nil || resource.Spec.Service.Host == "" {
+		return ""
+	}
+	return hostPort(resource.Spec.Service.Host, portService)
+}
+
 // Route implements endpoint.Endpoint.
 func (e *serviceEndpoint) Route(addresses ...string) {
 	e.change(func(r *routes) { r.addresses = addresses })

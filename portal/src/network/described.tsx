@@ -66,23 +66,34 @@ export function ActionHeading({ network, action, names }: Named & { action: Acti
   if (known)
     return (
       <span>
-        <b>{sentence}</b> {sentence !== sentenceOf(action) && <Mark kind="reported" text="the name for the ID below" />}
+        <b translate="no">{sentence}</b>{' '}
+        {sentence !== sentenceOf(action) && <Mark kind="reported" text="the name for the ID below" />}
       </span>
     )
-  if (isLoading) return <b>{plain(action.name)}</b>
+  if (isLoading) return <b translate="no">{plain(action.name)}</b>
   if (!description)
     return (
       <>
-        <b className="error">{sentence}</b>
+        <b className="error" translate="no">
+          {sentence}
+        </b>
         <p className="muted">The portal does not know this action. The constitution decides what it does.</p>
       </>
     )
+  return (
+    <span className="described">
+      <b translate="no">{sentence}</b> <DescribedMark />
+    </span>
+  )
+}
+
+// ActionDescription quotes what the constitution says about an action that is not built in.
+export function ActionDescription({ network, action }: { network: string; action: Action }) {
+  const description = useDescriptions(network, !isKnown(action.name)).data?.get(action.name)
+  if (!description) return null
   const about = lineOf(description.description, 300)
   return (
     <>
-      <span className="described">
-        <b>{sentence}</b> <DescribedMark />
-      </span>
       {about && <p className="described">“{about}”</p>}
       <p className="hint">
         The managed service reports this description. The constitution’s code decides what <code>{action.name}</code>{' '}
