@@ -24,6 +24,7 @@ func (e *recordedEndpoint) Open(context.Context, string, string, func()) (endpoi
 	return e, nil
 }
 func (e *recordedEndpoint) Address() string                     { return "net.example:443" }
+func (e *recordedEndpoint) NamedAddress() string                { return "" }
 func (e *recordedEndpoint) Route(addresses ...string)           { e.routes = addresses }
 func (e *recordedEndpoint) Leave(context.Context, string, bool) {}
 
