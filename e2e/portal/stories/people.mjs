@@ -8,6 +8,9 @@ import { host, origin, path } from './machines.mjs'
 const AUDITORS_TERMS = /.{0,60}(activat(e|ion)|succession|anchor|\bfloor|\bpin(s|ned)?\b|digest|charter|epoch|quorum|[0-9a-f]{64}).{0,60}/gi
 const WARNINGS = ':is(.notice, p):is(.s-attention, .s-failed), .panel:is(.red, .amber)'
 
+// The words of a check code are random, and can be "anchor" or "floor".
+const withoutCheckWords = part => [...part.querySelectorAll('.check-words')].reduce((text, code) => text.replace(code.textContent, ''), part.innerText)
+
 export const members = {} // by name: the laptop that each uses now
 const laptops = []
 let browser
@@ -49,7 +52,8 @@ export async function laptop(name) {
     async reads(screen, warning) {
       const shown = (await who.dialog.count()) ? who.dialog : who.page.getByRole('main')
       await shown.locator('.skeletons').first().waitFor({ state: 'detached' })
-      assert.deepEqual((await shown.innerText()).match(AUDITORS_TERMS), null, `${name} reads terms for auditors on ${screen}`)
+      const text = await shown.evaluate(withoutCheckWords)
+      assert.deepEqual(text.match(AUDITORS_TERMS), null, `${name} reads terms for auditors on ${screen}`)
       const warnings = await shown.locator(WARNINGS).filter({ visible: true }).allInnerTexts()
       assert.equal(warnings.length, warning ? 1 : 0, `warnings for ${name} on ${screen}: ${warnings.join(' --- ')}`)
       if (warning) assert.match(warnings[0], warning)
