@@ -118,3 +118,33 @@ func TestBehindAProxyASignInIsBoundToItsAddress(t *testing.T) {
 		send(http.StatusForbidden, direct, key.prove(t, origin, direct.challenge()+proxyKey))
 	}
 }
+
+// TestLocalPortalSignsInThroughAProxy: another address, which passes on the same challenges, gets no sign-in.
+func TestLocalPortalSignsInThroughAProxy(t *testing.T) {
+	s := newService(t, nil)
+	front, relay := httptest.NewUnstartedServer(nil), httptest.NewUnstartedServer(nil)
+	config := s.config
+	config.ProxyOrigin = "https://" + front.Listener.Addr().String()
+	config.Certificate = nil // the server does not know the key that clients see
+	handler, err := portal.New(config)
+	if err != nil {
+		t.Fatal(err)
+	}
+	key := newBrowserKey(t)
+	cert, err := identity.ParseCertPEM([]byte(key.certificate))
+	if err != nil {
+		t.Fatal(err)
+	}
+	err = s.store.AddRole(t.Context(), model.RoleAssignment{Principal: model.KeyPrincipal(string(identity.MemberIDOf(cert.Raw))), Role: "reader", Scope: "/"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for server, status := range map[*httptest.Server]int{front: http.StatusOK, relay: http.StatusForbidden} {
+		server.Config.Handler = handler
+		server.StartTLS()
+		t.Cleanup(server.Close)
+		local := connect(t, server.URL, server.Certificate())
+		proof := key.prove(t, local.url, local.challenge())
+		local.want(status, "POST", "/portal/v1/session", body(t, map[string]any{"member": proof}), "Origin", local.url, "Content-Type", "application/json")
+	}
+}

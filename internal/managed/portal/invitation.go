@@ -29,7 +29,10 @@ type newChallenge struct {
 
 // challenge responds with a text that a member's key signs to sign in. The text seals its time, so
 // that only answered ones need memory.
-func (p *Portal) challenge(_ http.ResponseWriter, _ *http.Request) (*newChallenge, error) {
+func (p *Portal) challenge(w http.ResponseWriter, _ *http.Request) (*newChallenge, error) {
+	if p.c.ProxyOrigin != "" {
+		w.Header().Set(headerProxied, "true")
+	}
 	return &newChallenge{p.sealed(challengeUse, p.c.Now().Add(challengeLife))}, nil
 }
 
