@@ -7,7 +7,6 @@ import { createRequire } from 'node:module'
 import { mkdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { PASSPHRASE, typeWhenAsked } from './passphrase.mjs'
-import { translate } from './translator.mjs'
 
 const require = createRequire(join(import.meta.dirname, '../../portal/package.json'))
 const { chromium } = require('playwright-core')
@@ -37,7 +36,6 @@ export async function launch({ asShipped = false, args = [] } = {}) {
 export async function open(browser, url, { typesPassphrase = true, ...options } = {}) {
   const context = await browser.newContext({ ignoreHTTPSErrors: true, viewport: { width: 1280, height: 800 }, acceptDownloads: true, reducedMotion: 'reduce', ...options })
   if (typesPassphrase) await context.addInitScript(typeWhenAsked, PASSPHRASE)
-  if (process.env.TRANSLATE) await translate({ context }, process.env.TRANSLATE) // runs any test on translated pages
   const page = await context.newPage()
   const faults = []
   const requests = []

@@ -18,6 +18,20 @@ async function offers(who) {
   return main.getByRole('button', { name: NEEDS_A_VOTE }).or(main.getByRole('link', { name: NEEDS_A_VOTE })).allInnerTexts()
 }
 
+// verdictChanges verifies a transaction twice in one dialog. The second time, the server sends the receipt of another.
+async function verdictChanges(who) {
+  const verdict = kind => who.dialog.locator(`[data-verdict=${kind}]`)
+  await who.open(`${origin}/portal/networks/bank/ledger/1`)
+  await who.button('Fetch and verify the receipt').click()
+  await verdict('verified').getByText(/verified/i).first().waitFor()
+  await isCurrent(who)
+  assert.equal(await isTranslated(verdict('verified')), true)
+  await who.page.route(/receipt\?transaction_id/, route => route.continue({ url: route.request().url().replace('=2.1', '=2.3') }))
+  await who.button('Fetch and verify the receipt').click()
+  await verdict('refused').getByText('Not verified').waitFor()
+  assert.equal(await verdict('verified').count(), 0)
+}
+
 await story(async () => {
   const alice = await owner('alice')
   await translate(alice, 'script')
@@ -62,6 +76,8 @@ await story(async () => {
     await rose.kept(`invitee-${place.split(' ')[0].toLowerCase()}`)
   }
 
+  // The two translators reach the labels of a check code at different times, so the two people compare only its words.
+  for (const who of [alice, rose]) who.checkCode = (at = who.page) => who.front(at).locator('.check-words').first().innerText()
   await propose(alice, rose, async () => {
     assert.equal(await isTranslated(alice.dialog.locator('.items').first()), false, 'what is signed stays as it is')
     await alice.kept('translated-signing')
@@ -74,5 +90,6 @@ await story(async () => {
   await isCurrent(rose)
   await alice.sees('2 of 2 members are active.')
   await isCurrent(alice)
+  await verdictChanges(rose)
   assert.deepEqual(rose.faults(), [])
 })

@@ -32,16 +32,17 @@ function translateForEver([style, mark]) {
     }
     for (const child of [...element.children]) translate(child)
   }
-  setInterval(() => document.body && translate(document.body), 50)
+  globalThis.translateNow = () => document.body && translate(document.body)
+  setInterval(globalThis.translateNow, 50)
 }
 
 // translate has a translator of a style work on every page that somebody opens from now on.
 export const translate = (who, style) => who.context.addInitScript(translateForEver, [style, MARK])
 
-// compare waits for the translator, and returns what the page shows, and what React has rendered last.
+// compare returns what the page shows, and what React has rendered last.
 function compare(mark) {
+  globalThis.translateNow()
   const root = document.getElementById('root')
-  if (!root.querySelector('main p')?.textContent.includes(mark)) return undefined
   const PORTAL = 4 // React's tags of a fiber
   const ELEMENT = 5
   const TEXT = 6
@@ -64,12 +65,16 @@ function compare(mark) {
   }
 }
 
-// isCurrent checks that a page is translated, has no text of an earlier render, and has its codes and names as they are.
+// isCurrent checks that a translated page has no text of an earlier render, and has its codes and names as they are.
 export async function isCurrent(who) {
-  const { shown, rendered, spoilt } = await (await who.front().waitForFunction(compare, MARK)).jsonValue()
+  const { shown, rendered, spoilt } = await who.front().evaluate(compare, MARK)
   assert.doesNotMatch(shown, /This page cannot be shown/)
   assert.equal(shown, rendered, `${who.name} sees old text`)
   assert.deepEqual(spoilt, [], `${who.name} sees translated codes or names`)
 }
 
-export const isTranslated = async locator => (await locator.textContent()).includes(MARK)
+export const isTranslated = locator =>
+  locator.evaluate((element, mark) => {
+    globalThis.translateNow()
+    return element.textContent.includes(mark)
+  }, MARK)
