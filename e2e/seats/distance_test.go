@@ -29,7 +29,7 @@ func plugDistant(m *machine) {
 	m.w.t.Cleanup(relays.Wait)
 	outer, inner := openTap(m.w.t, m.cable), openTap(m.w.t, m.cable+"i")
 	m.w.ip("link set %s master %s up", m.cable, m.w.bridge)
-	m.w.ip("link set %si netns %s name eth0", m.cable, m.netns)
+	m.w.ip("link set %si netns %s name eth0", m.cable, m.Netns)
 	relays.Go(func() { relay(outer, inner, 0, 0) })
 	relays.Go(func() { relay(inner, outer, uplinkDelay, uplinkByteTime) })
 }

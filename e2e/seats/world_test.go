@@ -5,12 +5,9 @@ package seats
 import (
 	"encoding/json"
 	"fmt"
-	"log"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
-	"strconv"
 	"strings"
 	"sync/atomic"
 	"syscall"
@@ -23,21 +20,7 @@ import (
 
 const patience = 2 * time.Minute
 
-// TestMain moves the tests into namespaces of their own, so that they need no root, and reach no other network.
-func TestMain(m *testing.M) {
-	const isolated = "SYNOD_SEATS_ISOLATED"
-	if os.Getenv(isolated) != "" {
-		os.Exit(m.Run())
-	}
-	// The shell stays as process 1, and reaps the orphans.
-	command := strings.Fields("unshare --map-root-user --mount --net --pid --fork --kill-child --mount-proc bash -c")
-	command = append(command, `export PATH=$PATH:/usr/sbin:/sbin; mount -t tmpfs none /run && mkdir /run/home && ip link set lo up && "$0" "$@"; exit`)
-	path, err := exec.LookPath(command[0])
-	if err == nil {
-		err = syscall.Exec(path, append(command, os.Args...), append(os.Environ(), isolated+"=1")) //nolint:gosec // this test
-	}
-	log.Fatal(err)
-}
+func TestMain(m *testing.M) { harness.Isolate(m) }
 
 var worlds atomic.Int32
 
@@ -54,17 +37,17 @@ type world struct {
 
 // machine is one party's.
 type machine struct {
-	w            *world
-	name, ip     string
-	netns, cable string
-	disk         string
-	services     []string // the commands that it starts at each boot
+	harness.Machine
+	w        *world
+	name, ip string
+	cable    string
+	services []string // the commands that it starts at each boot
 }
 
 func newWorld(t *testing.T) *world {
 	t.Helper()
 	return newWorldWith(t, func(m *machine) {
-		m.w.ip("link add %s master %s up type veth peer name eth0 netns %s", m.cable, m.w.bridge, m.netns)
+		m.w.ip("link add %s master %s up type veth peer name eth0 netns %s", m.cable, m.w.bridge, m.Netns)
 	})
 }
 
@@ -81,24 +64,20 @@ func newWorldWith(t *testing.T, plug func(*machine)) *world {
 
 func (w *world) ip(format string, a ...any) string {
 	w.t.Helper()
-	return harness.Runner{}.Run(w.t, "ip", strings.Fields(fmt.Sprintf(format, a...))...)
+	return harness.IP(w.t, format, a...)
 }
 
 func (w *world) addMachine(name string) *machine {
 	number := len(w.machines) + 1
-	m := &machine{w: w, name: name, ip: fmt.Sprint(w.subnet, number), disk: filepath.Join(w.root, name)}
-	m.netns = fmt.Sprintf("%s-%d", w.bridge, number)
-	m.cable = m.netns
+	m := &machine{w: w, name: name, ip: fmt.Sprint(w.subnet, number), cable: fmt.Sprintf("%s-%d", w.bridge, number)}
+	m.Machine = harness.NewMachine(w.t, m.cable, filepath.Join(w.root, name))
 	w.machines = append(w.machines, m)
-	w.ip("netns add %s", m.netns)
 	w.plug(m)
-	w.ip("-n %s address add %s/24 dev eth0", m.netns, m.ip)
-	w.ip("-n %s link set eth0 up", m.netns)
-	w.ip("-n %s link set lo up", m.netns)
-	testkit.NoError(w.t, os.MkdirAll(m.path("bin"), 0o700))
+	w.ip("-n %s address add %s/24 dev eth0", m.Netns, m.ip)
+	w.ip("-n %s link set eth0 up", m.Netns)
 	harness.Runner{}.Run(w.t, "cp", harness.Bin("synod"), harness.Bin("synod-node"), m.path("bin"))
 	w.t.Cleanup(func() {
-		m.kill()
+		m.Kill(w.t)
 		if w.t.Failed() {
 			w.t.Logf("%s:\n%s\n%s", name, harness.Tail(m.read("seat.log"), 120), harness.Tail(m.read("keeper.log"), 20))
 		}
@@ -106,7 +85,7 @@ func (w *world) addMachine(name string) *machine {
 	return m
 }
 
-func (m *machine) path(name string) string { return filepath.Join(m.disk, name) }
+func (m *machine) path(name string) string { return filepath.Join(m.Disk, name) }
 
 func (m *machine) url() string { return "https://" + m.ip + ":8000" }
 
@@ -118,9 +97,7 @@ func (m *machine) read(name string) string {
 // try runs commands on the machine, which sees no other machine's disk.
 func (m *machine) try(script string) (output string, code int) {
 	m.w.t.Helper()
-	const enter = `mount --bind "$1" /run/home && mount -t tmpfs none "$2" && cd /run/home && exec bash -euc "$3"`
-	run := harness.Runner{Timeout: patience, Env: []string{"HOME=/run/home", "PATH=/run/home/bin:" + os.Getenv("PATH")}}
-	return run.TryCombined(m.w.t, "ip", "netns", "exec", m.netns, "bash", "-c", enter, "bash", m.disk, m.w.root, script)
+	return m.Try(m.w.t, script)
 }
 
 func (m *machine) run(script string) string {
@@ -158,28 +135,14 @@ func (m *machine) boot() {
 func (m *machine) connect()    { m.w.ip("link set %s up", m.cable) }
 func (m *machine) disconnect() { m.w.ip("link set %s down", m.cable) }
 
-func (m *machine) signal(signal syscall.Signal) (found bool) {
-	out, _ := exec.Command("ip", "netns", "pids", m.netns).Output() //nolint:gosec,noctx // it also runs after the test's context has ended
-	for text := range strings.FieldsSeq(string(out)) {
-		pid, _ := strconv.Atoi(text)
-		_ = syscall.Kill(pid, signal) // it may have ended
-		found = true
-	}
-	return found
-}
-
-func (m *machine) kill() {
-	testkit.Eventually(m.w.t, patience, "the end of "+m.name+"'s processes", func() bool { return !m.signal(syscall.SIGKILL) })
-}
-
 // cutPower stops all machines before any ends, so that none sees the end of another, or a closed connection.
 func (w *world) cutPower(machines ...*machine) {
 	for _, m := range machines {
-		m.signal(syscall.SIGSTOP)
+		m.Signal(syscall.SIGSTOP)
 	}
 	for _, m := range machines {
 		m.disconnect()
-		m.kill()
+		m.Kill(w.t)
 	}
 }
 
