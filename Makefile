@@ -134,7 +134,7 @@ clean: ## remove what make has made
 	rm -rf bin dist .venv .cache workspace
 
 # Parts of the build
-.PHONY: generate portal examples clients needs setup ledger-sdks
+.PHONY: generate portal examples clients needs setup ledger-sdks keycloak
 
 # The JavaScript engine, translated to Go, and the web's API for bundles (a second if up to date).
 generate:
@@ -168,11 +168,15 @@ setup: needs
 ledger-sdks: setup $(LEDGER_JS) $(LEDGER_JAVA)
 	@$(MAKE) -s $(LEDGER_PYTHON) # after setup, which may have to fetch Python
 
+# The OpenID provider of e2e/company.
+keycloak: needs
+	tools/keycloak
+
 # The parts of make test and make check. tools/check/stages says which packages each takes.
 .PHONY: check-needs lint-go lint-scripts lint-typescript types unit lifecycle unit-clients unit-portal e2e e2e-portal race-node unit-modules operator-test model left-out
 
 # All that the parts of make check share.
-check-needs: needs setup build clients ledger-sdks $(E2E_DEPS) $(GO_WORK)
+check-needs: needs setup build clients ledger-sdks keycloak $(E2E_DEPS) $(GO_WORK)
 
 lint-go: generate linter $(GO_WORK)
 	$(WORKSPACE) GOLANGCI_LINT='$(abspath $(GOLANGCI_LINT))' tools/lint
@@ -210,7 +214,7 @@ unit-portal: portal
 
 # The real binaries, judged by CCF's own Python package, Azure's SDKs and Chromium.
 e2e: PACKAGES = ./e2e/...
-e2e: needs build clients setup ledger-sdks $(E2E_DEPS)
+e2e: needs build clients setup ledger-sdks keycloak $(E2E_DEPS)
 	$(call test,check) -tags e2e -count=1 $(call except,./e2e/portal)
 
 # One test for two cores: open pages poll, so tests that slow each other down also need more CPU time.
@@ -253,7 +257,7 @@ release-check: ## all that CI leaves out; continues where it has stopped
 release-status: ## the results of make release-check so far
 	@$(call check,release-check,$(SIZES)) -status
 
-long: needs build clients setup ledger-sdks $(E2E_DEPS) ## the tests of PACKAGES, at their full size
+long: needs build clients setup ledger-sdks keycloak $(E2E_DEPS) ## the tests of PACKAGES, at their full size
 	SYNOD_SEARCH='make long' $(SEARCH) -timeout 90m $(PACKAGES)
 
 race: export SYNOD_SEARCH = make race
