@@ -110,3 +110,12 @@ func withFreePorts(t testing.TB, script string) string {
 		return free[address]
 	})
 }
+
+// NginxHTTP returns what nginx makes of a page's file for conf.d, without the directories of the system.
+func NginxHTTP(config string) string {
+	settings := "access_log off;"
+	for _, kind := range []string{"client_body", "proxy", "fastcgi", "uwsgi", "scgi"} {
+		settings += " " + kind + "_temp_path " + kind + ";"
+	}
+	return "http {\n" + settings + "\n" + config + "}\n"
+}

@@ -29,7 +29,7 @@ func TestNginxInFrontOfTheManagedServer(t *testing.T) {
 	dir := t.TempDir()
 	through := func(p *proxy, config string) harness.Runner {
 		certFile := p.makeCertificate(t)
-		p.startNginx(t, inHTTP(config))
+		p.startNginx(t, harness.NginxHTTP(config))
 		return harness.In(dir).WithEnv(append(os.Environ(), "XDG_STATE_HOME="+dir, "XDG_CONFIG_HOME="+dir,
 			"SYNOD_SERVER="+p.url(), "SYNOD_SERVER_CA="+certFile, "SYNOD_TOKEN="+strings.TrimSpace(harness.ReadText(t, server.TokenFile))))
 	}

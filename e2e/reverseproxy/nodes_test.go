@@ -125,7 +125,7 @@ func TestNginxEndsTLS(t *testing.T) {
 	start := func(config string) (url, certFile string) {
 		p := newProxy(t, append([]string{"/etc/nginx/service_cert.pem", s.certFile}, s.addresses...)...)
 		certFile = p.makeCertificate(t)
-		p.startNginx(t, inHTTP(config))
+		p.startNginx(t, harness.NginxHTTP(config))
 		return p.url(), certFile
 	}
 	url, certFile := start(config)

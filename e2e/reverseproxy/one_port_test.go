@@ -81,7 +81,7 @@ func TestNetworksShareThePortOfNginx(t *testing.T) {
 	server := start("publicUrl")
 	certFile := p.makeCertificate(t)
 	portal := strings.Replace(block(t, "nginx", "managed.example"), "listen *:443 ssl", "listen 127.0.0.1:8443 ssl", 1)
-	p.startNginx(t, block(t, "nginx", "ssl_preread on")+inHTTP(portal))
+	p.startNginx(t, block(t, "nginx", "ssl_preread on")+harness.NginxHTTP(portal))
 	run := harness.In(dir).WithEnv(append(os.Environ(), "XDG_STATE_HOME="+dir, "XDG_CONFIG_HOME="+dir,
 		"HTTPS_PROXY="+startOutgoingProxy(t, p.address), "NO_PROXY=", "no_proxy=",
 		"SYNOD_SERVER="+p.url(), "SYNOD_SERVER_CA="+certFile, "SYNOD_TOKEN="+strings.TrimSpace(harness.ReadText(t, server.TokenFile))))

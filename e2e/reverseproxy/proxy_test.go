@@ -78,15 +78,6 @@ func (p *proxy) startNginx(t *testing.T, config string) {
 	p.start(t, main+config, "nginx", "-e", "stderr", "-p", p.dir, "-c")
 }
 
-// inHTTP returns what nginx makes of a file in conf.d.
-func inHTTP(config string) string {
-	settings := "access_log off;"
-	for _, kind := range []string{"client_body", "proxy", "fastcgi", "uwsgi", "scgi"} {
-		settings += " " + kind + "_temp_path " + kind + ";"
-	}
-	return "http {\n" + settings + "\n" + config + "}\n"
-}
-
 // start runs a command whose last argument is the configuration's file, and waits until it listens.
 func (p *proxy) start(t *testing.T, config string, command ...string) {
 	t.Helper()
