@@ -89,7 +89,7 @@ func (c *conn) serveHTTP2(ctx context.Context, h Handler) {
 	c.beginHTTP2(base)
 	//nolint:staticcheck // deprecated for net/http's own server, which cannot be given one connection without ALPN
 	server.ServeConn(under, &http2.ServeConnOpts{
-		Context: ctx, BaseConfig: base, Handler: &streams{c, h}, SawClientPreface: true,
+		Context: ctx, BaseConfig: sessionConfig(base), Handler: &streams{c, h}, SawClientPreface: true,
 	})
 }
 

@@ -1,0 +1,8 @@
+//go:build !go1.27 || http2legacy
+
+package httpd
+
+import "net/http"
+
+// sessionConfig returns the BaseConfig of a session. Before Go 1.27, the library reads the limits and the log only from there.
+func sessionConfig(base *http.Server) *http.Server { return base }
