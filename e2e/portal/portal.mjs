@@ -335,7 +335,7 @@ try {
   // The browser may have seen a root after the backup, which is a loss if the new node has also changed a table.
   const reachShare = async () => {
     const ready = dialog().getByText('These nodes are virtual: their operator can read your share')
-    const consent = dialog().getByLabel(/^I (have settled these doubts with other members|accept the loss of \d+ transaction)/)
+    const consent = dialog().getByLabel(/^I (have discussed these warnings with other members|accept the loss of \d+ transaction)/)
     await ready.or(consent).waitFor()
     if (await ready.count()) return
     await k.space(consent)

@@ -109,7 +109,7 @@ func TestActivationNamesEachDifferenceOfTheFounding(t *testing.T) {
 	f := newFounders(t)
 	const bob = "--as bob --charter charter.json"
 	stop := f.found(meantStart)
-	f.run(0, "charter check charter.json", "(?s)not compared: the nodes' code.*matches the charter, by its own word")
+	f.run(0, "charter check charter.json", "(?s)not compared: the nodes' code.*matches the charter, as reported by the service")
 	f.run(0, "attest policy "+f.env["SYNOD_URL"]+" --out policy.json", "")
 	f.run(0, "charter write --config start.json --policy policy.json", "")
 	f.run(0, "charter show charter.json", `(?s) alice\n.* bob\n.*B & B.*recovery threshold +2\n.*host_data`)

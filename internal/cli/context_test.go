@@ -65,11 +65,11 @@ func TestContextsRenewTheirTrustFile(t *testing.T) {
 	l.run(0, "proposal vote "+l.proposeMember("n0")+" --ballot ballot.js --as m0 --as m1", "Accepted")
 	delete(l.env, "SYNOD_SERVICE_CERT")
 	wantNoWarning("user list")
-	status := l.run(0, "status --context bank", "(?s).*Sign the present members.*")[0]
+	status := l.run(0, "status --context bank", "(?s).*Sign the current list of members.*")[0]
 	if strings.Count(status, "trust file") != 1 {
 		t.Errorf("want the missing signatures once, got:\n%s", status)
 	}
-	l.run(0, "status --context bank --as n0", "too few have signed them")
+	l.run(0, "status --context bank --as n0", "too few members have signed the list")
 	l.run(0, "trust status --context bank", "older than the last change of members")
 
 	digest := l.run(command.ExitUnverified, "trust sign --context bank", `--members (\w+)`)[1]

@@ -50,7 +50,7 @@ func TestKeeperDropsAHostThatWasRemoved(t *testing.T) {
 	s.run(0, "member add m0_cert.pem --as m1 --as m2", "")
 	s.run(0, "keeper vouch --as m0", "")
 	s.holdsBack("^blocked.*no host", "k1")
-	s.holdsBack("^recovering.*to vouch for it", "k2")
+	s.holdsBack("^recovering.*trusts to sign the new key", "k2")
 	s.run(0, "keeper vouch --as m1", "")
 	s.until("has voted", "k2")
 }
@@ -59,9 +59,9 @@ func TestKeeperDropsAHostThatWasRemoved(t *testing.T) {
 func TestRevokedKeeperSendsNothingToARecovery(t *testing.T) {
 	s := newKeptService(t, "virtual", "")
 	s.run(0, "keeper revoke --as m0", "")
-	s.until("^blocked: the service refuses its key", "k0")
+	s.until("^blocked: the service refuses the keeper's key", "k0")
 	s.reboot("A", "B", 'a')
-	s.holdsBack("^blocked: the service refuses its key", "k0")
+	s.holdsBack("^blocked: the service refuses the keeper's key", "k0")
 	s.until("^ready", "k1", "k2")
 	s.run(0, "keeper setup --as m0 --dir k0 --timeout 1m --policy A.json --host m0_cert.pem", "the keeper is ready")
 }
@@ -87,7 +87,7 @@ func TestOneMemberCannotStallKeepersWithASimilarProposal(t *testing.T) {
 		t.Fatalf("got %d equal proposals, want the similar one: keepers would not try it", len(equal))
 	}
 	s.until("has voted", "k0")
-	s.until("its last step in the recovery has failed", "k1")
+	s.until("the last step in the recovery has failed", "k1")
 	isOwn := func(p client.Proposal) bool { return string(p.Proposer) == idOfKey("m1") }
 	if !slices.ContainsFunc(testkit.Must(candidate.EqualProposals(t.Context(), cl, body)), isOwn) {
 		t.Fatal("the keeper whose ballot has failed has not made its own proposal")

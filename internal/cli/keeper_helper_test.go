@@ -23,7 +23,7 @@ func TestKeeperDecryptsThroughAKeyHelper(t *testing.T) {
 	}
 
 	s.must(os.Rename(vault+"/enc.pem", vault+"/unplugged"))
-	s.until("^blocked: its key helper cannot decrypt", "k0")
+	s.until("^blocked: the key helper cannot decrypt", "k0")
 	s.must(os.Rename(vault+"/unplugged", vault+"/enc.pem"))
 	s.until("^ready", "k0")
 

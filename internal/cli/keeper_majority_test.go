@@ -138,8 +138,8 @@ func TestDecisionWithoutAMajorityCallsAPerson(t *testing.T) {
 	s.run(0, "keeper accept --dir k0", "the join policy has changed.*the signed yes of only 0 of 3 members")
 	person("status", "no signed vote of a majority explains the change of the join policy")
 	s.reboot("A", "B", 'a')
-	s.until("has sent any share|has voted", "k2")
-	s.until("has sent any share|has signed", "k0", "k1")
+	s.until("has sent the member's share|has voted", "k2")
+	s.until("has sent the member's share|has signed", "k0", "k1")
 	s.await("recovery status", "the service is open")
 	s.until("^blocked.*does not sign the recovery.*join policy has changed", "k2")
 }

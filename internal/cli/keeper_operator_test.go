@@ -25,6 +25,6 @@ func TestMembersLearnANewOperatorAfterTheirKeepersRecovery(t *testing.T) {
 	s.run(0, "keeper vouch --as host", "")
 	delete(s.env, "SYNOD_SERVICE_CERT")
 	for _, member := range []string{"m0", "m2"} {
-		s.run(command.ExitUndecided, "recovery approve --no-wait --policy A.json --as "+member, "the operator member in your record vouches")
+		s.run(command.ExitUndecided, "recovery approve --no-wait --policy A.json --as "+member, "the operator member in your saved state has signed")
 	}
 }

@@ -84,7 +84,7 @@ func (s *seatedService) offer(seat, from, dir string) string {
 	s.urls = append(urls, url)
 	since := time.Now().Add(-time.Minute).UTC().Format(time.RFC3339)
 	s.propose("--as h"+seat, client.Action{Name: "fill_seat", Args: map[string]any{"seat": seat, "node_id": s.nodeID(), "valid_from": since}})
-	s.run(0, "keeper vouch --as h"+seat, "vouches for the recovery")
+	s.run(0, "keeper vouch --as h"+seat, "has signed the new key of the recovery")
 	return url
 }
 
@@ -139,9 +139,9 @@ func TestKeepersWaitForTheHostWithAllCommits(t *testing.T) {
 	s.offer("b", "lagging", "B0")
 	s.stops["B0"]()
 	s.offer("b", "B0", "B")
-	s.holdsBack("^recovering.*offers of more seats: a, c$", "k0", "k1")
+	s.holdsBack("^recovering.*ledgers of more seats: a, c$", "k0", "k1")
 	s.offer("c", "lagging", "C")
-	s.holdsBack("^recovering.*offers of more seats: a$", "k0", "k1") // a majority of the seats, but not of the voters
+	s.holdsBack("^recovering.*ledgers of more seats: a$", "k0", "k1") // a majority of the seats, but not of the voters
 
 	// No --url has the address of the seat a any more.
 	s.address = strings.TrimPrefix(own, "https://")
@@ -157,7 +157,7 @@ func TestKeeperRemembersOffers(t *testing.T) {
 	committed := s.commitUnseen()
 	s.stop()
 	s.offer("b", "A", "B")
-	s.holdsBack("^recovering.*offers of more seats: a, c$", "k0", "k1")
+	s.holdsBack("^recovering.*ledgers of more seats: a, c$", "k0", "k1")
 	s.stops["B"]()
 	s.offer("a", "lagging", "A2")
 	s.offer("c", "lagging", "C")
@@ -175,7 +175,7 @@ func TestKeeperRemembersOffers(t *testing.T) {
 	// In the next outage, they do not. But the offer of a host who has missed the recovery does.
 	s.stop()
 	url := s.offer("b", "B2", "B3")
-	s.until("^recovering.*offers of more seats: a, c$", "k0", "k1")
+	s.until("^recovering.*ledgers of more seats: a, c$", "k0", "k1")
 	s.offer("c", "lagging", "stale")
 	s.until("^ready", "k0", "k1")
 	s.use(url, "B3")
@@ -193,9 +193,9 @@ func TestKeeperJudgesOffersThatFailItsCheck(t *testing.T) {
 	s.stop()
 
 	s.offer("b", "A", "changed")
-	s.until("^recovering.*no offer passes its check.*seats a, c$", "k0")
+	s.until("^recovering.*no offered ledger passes the keeper's check.*seats a, c$", "k0")
 	url := s.offer("a", "polled", "A2")
-	s.holdsBack(`^recovering.*seats: b \(whose longer ledger fails its check\), c$`, "k0")
+	s.holdsBack(`^recovering.*seats: b \(whose longer ledger fails the keeper's check\), c$`, "k0")
 	s.offer("c", "cut", "short")
 	s.until("has voted", "k0")
 	s.use(url, "A2")
@@ -212,7 +212,7 @@ func TestKeeperCallsOnlyAboutTheLongestOffer(t *testing.T) {
 
 	// A node responds a moment before its host has vouched for it.
 	s.startRecovery("cut", "early", 'a')
-	s.until("^recovering.*no offer passes its check.*seats a, b, c$", "k0")
+	s.until("^recovering.*no offered ledger passes the keeper's check.*seats a, b, c$", "k0")
 	s.stop()
 	s.offer("a", "cut", "A2")
 	s.offer("b", "A", "B")
@@ -228,7 +228,7 @@ func TestKeeperFollowsMembersWhoHaveVotedAnOfferOpen(t *testing.T) {
 	url := s.offer("b", "lagging", "B")
 	s.run(0, "recovery open --as m1 --as m2 --policy A.json", "waits for recovery shares")
 	s.offer("c", "A", "C")
-	s.holdsBack("^recovering.*offers of more seats: a$", "k0")
+	s.holdsBack("^recovering.*ledgers of more seats: a$", "k0")
 	s.use(url, "B")
 	s.run(0, "recovery status", "shares: 0 of 2")
 	s.stops["C"]()
@@ -268,9 +268,9 @@ func TestKeeperFollowsTheSeats(t *testing.T) {
 	s.stop()
 	s.startRecovery("A", "removed", 'a')
 	s.run(0, "keeper vouch --as hc", "")
-	s.until("^recovering.*to vouch for it", "k0", "k1")
+	s.until("^recovering.*trusts to sign the new key", "k0", "k1")
 	s.offer("a", "A", "A2")
-	s.holdsBack("^recovering.*offers of more seats: b$", "k0")
+	s.holdsBack("^recovering.*ledgers of more seats: b$", "k0")
 	s.offer("b", "A", "B")
 	s.until("^ready", "k0", "k1")
 }
@@ -285,7 +285,7 @@ func TestApproveComparesTheOffers(t *testing.T) {
 	const approve = "recovery approve --as m2 --policy A.json --no-wait"
 
 	short := s.offer("b", "lagging", "B")
-	s.run(command.ExitUndecided, approve, "Offers are missing from a, c")
+	s.run(command.ExitUndecided, approve, "Ledgers are missing from a, c")
 	s.run(0, "recovery offers", `a +`+own+` +- +no response\nb +`+short+` +\d+\.\d+ +Recovering, longest\nc +- +- +no address`)
 	s.address = strings.TrimPrefix(own, "https://")
 	s.offer("a", "A", "A2")
@@ -293,7 +293,7 @@ func TestApproveComparesTheOffers(t *testing.T) {
 	s.run(command.ExitUnverified, approve, `the seat "a" offers a longer one at `+own)
 	s.run(0, "recovery offers -o json", `"seat": "a",[^}]*"longest": true`)
 	s.run(1, approve+" --without-seat x", "no such seat")
-	s.run(command.ExitUndecided, approve+" --without-seat a", "Offers are missing from c")
+	s.run(command.ExitUndecided, approve+" --without-seat a", "Ledgers are missing from c")
 	s.run(0, "recovery status", "service: Recovering")
 	if strings.Contains(s.run(0, "proposal list -o json", "(?s).*")[0], `"Open"`) {
 		t.Fatal("got an open proposal, want no vote for the shorter ledger")
@@ -301,7 +301,7 @@ func TestApproveComparesTheOffers(t *testing.T) {
 
 	// The lost service knew no address of b or c.
 	s.use(own, "A2")
-	s.run(command.ExitUndecided, approve, "Offers are missing from b, c")
+	s.run(command.ExitUndecided, approve, "Ledgers are missing from b, c")
 	s.run(0, approve+" --as m1 --without-seat b --without-seat c", "needs nothing more from you")
 	s.hasCommitted(committed)
 }

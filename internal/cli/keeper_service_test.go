@@ -75,7 +75,7 @@ func newKeptService(t *testing.T, platform, flags string) *keptService {
 	s := openKeptService(t, platform, constitutions.Default())
 	if platform == "virtual" {
 		s.run(0, "trust write --out A.json", "")
-		s.run(1, "keeper setup --as m0 --dir k0", "a host must vouch")
+		s.run(1, "keeper setup --as m0 --dir k0", "a host must sign the new key")
 		flags += " --policy A.json --host m0_cert.pem"
 	} else {
 		s.run(1, "keeper setup --as m0 --dir k0", "must know which code")
@@ -128,7 +128,7 @@ func (s *keptService) reboot(from, dir string, code byte) {
 	s.stop()
 	s.startRecovery(from, dir, code)
 	if s.platform == "virtual" {
-		s.run(0, "keeper vouch --as m0", "vouches for the recovery")
+		s.run(0, "keeper vouch --as m0", "has signed the new key of the recovery")
 	}
 }
 
@@ -192,7 +192,7 @@ func (s *keptService) openUnsigned() {
 	s.t.Helper()
 	s.until("has voted", "k0")
 	s.until("has voted", "k1")
-	s.until("has sent any share", "k0")
-	s.until("has sent any share", "k1")
+	s.until("has sent the member's share", "k0")
+	s.until("has sent the member's share", "k1")
 	s.await("recovery status", "nothing: the service is open")
 }

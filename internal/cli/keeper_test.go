@@ -60,7 +60,7 @@ func TestKeepersGoOnThroughRecoveries(t *testing.T) {
 	s.reboot("D", "E", 'a')
 	s.until("has voted", "k2")
 	s.run(0, "recovery open --as m1 --policy A.json", "waits for recovery shares")
-	s.until("has sent any share", "k2")
+	s.until("has sent the member's share", "k2")
 	s.run(0, "recovery share submit --as m1 --policy A.json", hasSigned)
 	s.until("^ready", "k2")
 
@@ -76,7 +76,7 @@ func TestKeepersGoOnThroughRecoveries(t *testing.T) {
 	s.reboot("F", "G", 'a')
 	s.until("^ready", "k0", "k1", "k2")
 	s.follows("A.json")
-	s.run(0, "keeper status", "alive and current: 3 of 3")
+	s.run(0, "keeper status", "running and up to date: 3 of 3")
 }
 
 func TestMemberTakesOverFromItsKeeper(t *testing.T) {
@@ -115,21 +115,21 @@ func TestKeeperDemandsEachCondition(t *testing.T) {
 	original, stopOriginal := s.urls[0], s.stop
 	s.startRecovery("A", "B", 'a')
 	s.run(0, "keeper vouch --as m1", "") // nobody has named this host
-	s.holdsBack("^recovering.*to vouch for it", "k0")
+	s.holdsBack("^recovering.*trusts to sign the new key", "k0")
 	s.run(0, "keeper vouch --as m0", "")
-	s.holdsBack("^recovering.*lost for 1h", "k0", "k2") // k2 has not seen the new shares
+	s.holdsBack("^recovering.*down for 1h", "k0", "k2") // k2 has not seen the new shares
 
 	// A sign of life ends the wait, which then begins again.
 	s.ahead = 2 * time.Hour
 	s.urls = append(s.urls, original)
 	s.holdsBack("^ready", "k0")
 	stopOriginal()
-	s.holdsBack("^recovering.*lost for 1h", "k0", "k1")
+	s.holdsBack("^recovering.*down for 1h", "k0", "k1")
 
 	s.ahead = 27 * time.Hour
-	s.holdsBack("^blocked.*older than 24h", "k0")
+	s.holdsBack("^blocked.*more than 24h", "k0")
 	s.ahead = -time.Hour
-	s.holdsBack("^blocked.*its clock is before", "k0")
+	s.holdsBack("^blocked.*its clock now shows an earlier time", "k0")
 
 	// From here on, the keepers have the alert about the outage.
 	s.ahead = 4 * time.Hour
@@ -152,7 +152,7 @@ func TestKeeperOnHardwareCallsItsMemberForAChangeThatItHasMissed(t *testing.T) {
 	s.pass("trigger_ledger_rekey") // the node proves new shares, so these call nobody
 	s.pass(addsUser)
 	s.reboot("A", "B", 'a')
-	s.holdsBack("^blocked.*proof: users$", "k2")
+	s.holdsBack("^blocked.*last verified the service: users$", "k2")
 
 	// The member runs the command that its keeper prints.
 	s.must(os.RemoveAll("state/synod/anchors"))
@@ -201,7 +201,7 @@ func TestKeeperFollowsAResumeButNoIsolatedNode(t *testing.T) {
 	s.until("^ready", "k2")
 
 	stopJoiner()
-	s.until("^recovering: the service is lost", "k2")
+	s.until("^recovering: the service is down", "k2")
 	// The node still serves all but the proof of a quorum. It ends its sessions once, when it steps down.
 	_, err := cl.Get(t.Context(), "/node/watch", nil)
 	refusal, refused := errors.AsType[*synod.Error](err)
@@ -238,7 +238,7 @@ func TestKeeperSignsOnlyOneHistory(t *testing.T) {
 	s.must(os.CopyFS("apart", os.DirFS("k0")))
 	s.until("^ready", "apart")
 	s.sameUser = true
-	s.until("^blocked.*its member has signed the recovery of another", "apart")
+	s.until("^blocked.*the member has signed a different recovery", "apart")
 
 	// It follows the majority, and takes its member's record along, but it signs no second succession of that key.
 	s.until("^ready", "k0")
@@ -349,7 +349,7 @@ func TestKeeperRemembersWhatItsDiskRefuses(t *testing.T) {
 		}
 	}
 	want("cannot save")
-	s.run(0, "keeper status", "the keeper of m0 needs its member: it cannot save")
+	s.run(0, "keeper status", "the keeper of m0 needs its member: the keeper cannot save")
 	s.reboot("cut", "short", 'a')
 	want("cannot save")
 	s.must(os.RemoveAll("k0/monitor.json"))

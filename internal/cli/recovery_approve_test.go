@@ -86,7 +86,7 @@ func TestApproveOneMemberAfterTheOther(t *testing.T) {
 	l.run(command.ExitUnverified, "recovery status --policy A.json", "unverified, as the node says: waiting for members")
 
 	const m0, m1 = approve + "--no-wait --as m0 --service-cert saved.pem", approve + "--no-wait --as m1 --policy A.json"
-	l.run(command.ExitUnverified, m0, "no host that you know vouches")
+	l.run(command.ExitUnverified, m0, "no host that you trust has signed")
 	l.run(command.ExitUnverified, m0+" --next-identity A/cert.pem", "does not have the new key")
 	l.run(command.ExitUnverified, m1+" --service-cert n1_cert.pem --next-identity B/cert.pem", "no recovery leads from")
 	l.wantNoVotes("B")
@@ -123,7 +123,7 @@ func TestApproveAtTheSameTimeWithTheOperatorsStatement(t *testing.T) {
 	l.reboot("A", "B")
 	l.vouch("A", "B", "m2") // nobody has named this host
 	// A copy gets no statement, so this flag saves the wait for one.
-	l.run(command.ExitUnverified, approve+"--as m0 --copy", "no host that you know")
+	l.run(command.ExitUnverified, approve+"--as m0 --copy", "no host that you trust")
 	l.wantNoVotes("B")
 	l.vouch("A", "B", "n0")
 	// These two have proposed at the same moment.
@@ -172,7 +172,7 @@ func TestApproveOutlastsAnInterruptedRecovery(t *testing.T) {
 	l.run(command.ExitUndecided, flags+" --no-wait --next-identity D/cert.pem --as m0", "signatures")
 	l.reboot("D", "E")
 	l.vouch("D", "E", "m2") // but nobody has vouched for D
-	l.run(command.ExitUnverified, flags+" --as m2 --copy", "no host that you know")
+	l.run(command.ExitUnverified, flags+" --as m2 --copy", "no host that you trust")
 	l.run(0, flags+" --next-identity E/cert.pem --as m0 --as m2", approved)
 	l.follows("A.json")
 }

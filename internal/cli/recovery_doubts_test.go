@@ -113,7 +113,7 @@ func TestCopyDoesNotSucceedItsOriginal(t *testing.T) {
 	// Here the keepers are faster than the members.
 	s.reboot("A", "B", 'a')
 	s.until("^ready", "k0", "k1", "k2")
-	s.stops("m2", approveOnce+"--copy", "this service is no copy")
+	s.stops("m2", approveOnce+"--copy", "this service is not a copy")
 }
 
 // m2 has signed nothing for B, so its record still stands at A. Its keeper has not seen B at all.

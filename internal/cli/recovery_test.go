@@ -210,7 +210,7 @@ func TestShareFromHardwareNeedsACheckedRecovery(t *testing.T) {
 	c.run(command.ExitUnverified, "recovery open --as m --policy policy.json --previous-identity whole/cert.pem", "both certificates have the same key")
 	c.run(command.ExitFailed, "recovery open --anchor policy.json"+checked, "policy.json is not an anchor")
 	c.must(os.WriteFile("foreign.json", []byte(`{"version":1,"service_key":"aa","statement":"bb","since":1,"committed":"2.17"}`), 0o600))
-	c.run(command.ExitUnverified, "recovery open --anchor foreign.json"+checked, "the anchor is for another key")
+	c.run(command.ExitUnverified, "recovery open --anchor foreign.json"+checked, "the file of --anchor is for another key")
 	c.run(command.ExitUnverified, "recovery open --anchor foreign.json --accept-loss 17"+checked, "you have not seen the lost service on this device")
 	c.run(0, "recovery open"+checked, `(?s)snapshot +none\n.*users +\w+ \(as you saw it last\)\nshares +\w+ \(as you saw it last\)`)
 	c.run(0, "recovery share get --out share"+checked, "")
@@ -221,11 +221,11 @@ func TestShareFromHardwareNeedsACheckedRecovery(t *testing.T) {
 	c.await("recovery status", "the service is open")
 	c.run(command.ExitUnverified, "trust sign --as m", "must prove its code")
 	c.run(0, "trust sign"+checked, hasSigned)
-	c.run(0, "trust write --out trust.json", "the file names no code")
+	c.run(0, "trust write --out trust.json", "the file lists no allowed code")
 	stop()
 
 	// With evidence, the member needs nothing but its own files.
 	c.must(os.CopyFS("again/ledger", os.DirFS("whole/ledger")))
 	c.node("again", `"type": "Recover", "recover": {"previous_service_identity_file": "whole/cert.pem"}`, c.machine('a'))
-	c.run(0, approve+"--as m --service-cert whole/cert.pem --policy policy.json", "(?s)its evidence satisfies your policy.*"+approved)
+	c.run(0, approve+"--as m --service-cert whole/cert.pem --policy policy.json", "(?s)the node's evidence satisfies your policy.*"+approved)
 }

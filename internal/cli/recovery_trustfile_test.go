@@ -13,7 +13,7 @@ func TestRecoveryWithATrustFileWithoutCodeShowsChangedTables(t *testing.T) {
 	l.env["XDG_STATE_HOME"] = "state"
 	l.lose("A", "B")
 	l.run(command.ExitUndecided, "recovery open --policy A.json --as m0",
-		`(?s)only the node's word.*\nmembers +\w+ \(as you saw it last\).*\nusers +\w+ \(CHANGED since you saw it last\)`)
+		`(?s)reported by the node, and not verified.*\nmembers +\w+ \(as you saw it last\).*\nusers +\w+ \(CHANGED since you saw it last\)`)
 }
 
 func TestIdentityGetSaysHowToFetchARecoveringCertificate(t *testing.T) {

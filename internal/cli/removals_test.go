@@ -84,7 +84,7 @@ func TestUndoneRemovalsStayInView(t *testing.T) {
 			said := s.restore("backup", "B")
 			out, _ := s.on("m0", "trust sign --as m0")
 			for _, text := range []string{said, out} {
-				if !strings.Contains(text, "is back") || strings.Contains(text, "--members") || strings.Contains(text, "confirm them") {
+				if !strings.Contains(text, "is back") || strings.Contains(text, "--members") || strings.Contains(text, "confirm the list") {
 					t.Errorf("want no advice to sign the members, but a word on the old key:\n%s", text)
 				}
 			}

@@ -129,7 +129,7 @@ func (l *lineage) wantStatements(n int) {
 	l.run(0, "trust successions --out saved.json", fmt.Sprintf(": %d statement", n))
 }
 
-const hasSigned = "has signed the recovery, so trust files follow it from the key"
+const hasSigned = "has signed the recovery, whose new key replaces the key"
 
 func TestSigningCarriesATrustFileThroughTwoRecoveries(t *testing.T) {
 	l := newLineage(t)

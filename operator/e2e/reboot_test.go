@@ -67,7 +67,7 @@ func TestAllPodsAreKilledAndNobodyActs(t *testing.T) {
 
 	s.kubectl("delete", "deployment/keeper", "--namespace", keepers[0])
 	kept.awaitOutcome(model.OutcomePeople)
-	s.says("kept", "keepers alive and current: 1 of 2")
+	s.says("kept", "keepers running and up to date: 1 of 2")
 }
 
 func (v service) deskWithTrustFile() *desk {

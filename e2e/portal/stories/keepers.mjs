@@ -49,7 +49,7 @@ export async function keepers() {
     await shell(`mkdir ${who.name} && mv keeper.pem ${who.name} && cd ${who.name} && ${command} --wait 0s --interval 1s`, variables)
     start(`keeper-${who.name}`, 'keeper', 'run', '--dir', `${who.name}/keeper`)
   }
-  await bob.row('Alive and current').nth(1).waitFor()
+  await bob.row('Running and up to date').nth(1).waitFor()
   await bob.studies('keepers')
   truth.reboot = 'Keepers'
 

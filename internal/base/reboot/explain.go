@@ -7,13 +7,13 @@ import "strings"
 func (c Choice) Explain(otherwise string, membersHoldShares bool) string {
 	if c != SealedResume && !membersHoldShares {
 		return "After a reboot: the operator\n" + paragraph("No member has an encryption key, so the operator holds the only recovery share. "+
-			"It opens the network again without keepers or people, with a new certificate, and it can read all data.")
+			"The operator opens the network again without the members, with a new certificate, and can read all data.")
 	}
 	w := c.Words()
 	if c == "" {
-		return "After a reboot: people (the default)\n" + paragraph(w.Means+" For a network that comes back by itself, create it with "+otherwise+".")
+		return "After a reboot: people (manual recovery, the default)\n" + paragraph(w.Means+" For a network that comes back by itself, create it with "+otherwise+".")
 	}
-	return "After a reboot: " + strings.ToLower(w.Title) + "\n" + paragraph(w.Means) + paragraph("The price: "+w.Price)
+	return "After a reboot: " + strings.ToLower(w.Title) + "\n" + paragraph(w.Means) + paragraph("The drawback: "+w.Price)
 }
 
 // paragraph indents a text, and breaks it into lines for a narrow terminal.

@@ -20,7 +20,7 @@ import (
 )
 
 // codeNotNamed is the warning of each command that activates a member.
-const codeNotNamed = "the service runs on hardware, but no policy of yours names its code, so nothing proves which code has its keys: " +
+const codeNotNamed = "the service runs on hardware, but no policy of yours lists the allowed code, so nothing proves which code has its keys: " +
 	"pass one with --policy; see docs/security/attestation.md"
 
 // Expected is what members compare a service with. A request that is signed elsewhere carries it to synod proposal submit.

@@ -72,7 +72,7 @@ func deployments(ctx context.Context, env *command.Env, n *command.Conn, paths [
 		_, _ = fmt.Fprintf(env.Stderr, "note: deployments after %s may be missing, because the node has not told them: %s\n", result.Good, err)
 	}
 	if len(h.past) > inFiles {
-		_, _ = fmt.Fprintf(env.Stderr, "note: the files are signed up to %s. Later deployments are the node's word, as for synod app diff\n", result.Good)
+		_, _ = fmt.Fprintf(env.Stderr, "note: the files are signed up to %s. Later deployments are reported by the node and not verified, as for synod app diff\n", result.Good)
 	}
 	return h.past, nil
 }

@@ -29,7 +29,7 @@ func newIdentityAudit(env *command.Env) *cobra.Command {
 service has had, the evidence of its nodes, its join policy, constitution and
 application, the proposals and votes that introduced them, and who can read its
 private data. It uses what the node serves to everyone, and says what is missing
-or only the service's word.
+or could not be verified.
 
 The node reads its whole ledger for this: a long one needs a higher --timeout.
 The service must match each of --fingerprint, --service-cert and the policy's

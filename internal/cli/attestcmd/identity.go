@@ -131,7 +131,7 @@ code that has had the service's key, and the decisions of the members:
 join policy, constitution and application.
 --policy compares the values with a file that "synod attest policy" writes.
 With a trust file, the key must be the file's or one that members have signed,
-and the history must extend the file's floor.
+and the history must contain the transaction that the file records.
 
 The node returns fresh evidence: it contains a random nonce, or that of --nonce.
 

@@ -21,12 +21,12 @@ const createHelp = `Saves the address of a service, how you recognise it, and wh
 The new context becomes the current one. It holds paths, and no secrets.
 
 Name the service with --url and one of these:
-  --policy        a trust file, which follows the recoveries that members sign
+  --policy        a trust file, which accepts the recoveries that members sign
   --service-cert  its certificate, which synod recovery approve replaces
   --fingerprint   its fingerprint, from a member; the certificate is fetched
 
 With --network, the managed server supplies the address. Unless you pass one of
-the three flags, it also supplies the certificate, and you rely on its word.
+the three flags, the server also supplies the certificate, which is not verified.
 Without any of these flags, the command saves SYNOD_URL, SYNOD_POLICY and
 SYNOD_SERVICE_CERT.
 
@@ -204,7 +204,7 @@ func (e *editor) setService(c *contexts.Context) error {
 		return hint.Add(errors.New("the network is being recovered, and members have not approved the key that the server names"),
 			"pass your trust file with --policy, or the lost service's certificate with --service-cert")
 	}
-	command.Note(e.env, "the certificate is the server's word. Unless you run that server, compare this fingerprint with a member: %s", found.Service.Fingerprint())
+	command.Note(e.env, "the certificate is reported by the server, and not verified. Unless you run that server, compare this fingerprint with a member: %s", found.Service.Fingerprint())
 	e.fetched = found.Service.PEM()
 	return nil
 }

@@ -70,7 +70,7 @@ func notFound(file string, d wire.FileDigest, mayBeGone bool) error {
 	if mayBeGone {
 		advice = "retention may have removed its entry. A saved receipt still proves it: use `synod entry verify-file`. Otherwise, " + advice
 	}
-	err := fmt.Errorf("%w: the node lists no entry for %s (%s %x). That is its word, not a proof", command.ErrNotFound, command.InputName(file), d.Kind, d.Value)
+	err := fmt.Errorf("%w: the node lists no entry for %s (%s %x). That is reported by the node, and not verified", command.ErrNotFound, command.InputName(file), d.Kind, d.Value)
 	return hint.Add(err, advice+". One changed byte gives another digest. Entries that a node of release 0.3.0 wrote are not indexed: use `synod entry verify-file`")
 }
 

@@ -38,7 +38,7 @@ which contain all tables. Only their signed entries count. Without --service-cer
 it is not known whose files these are.
 
 An application is compared by source file, if both versions state their source.
-That is the proposer's word: check it with synod app verify, or read the modules
+That source is not verified: check it with synod app verify, or read the modules
 with --bundle. Only -o json has the rows of the bytecode cache. The last lines
 say what happens to the tables and jobs of synod:db, as the code declares them.
 

@@ -12,7 +12,7 @@ import (
 
 // New makes synod keeper.
 func New(env *command.Env) *cobra.Command {
-	return command.NewGroup("keeper", "Let a program take your part in a recovery, so that a reboot needs no person",
+	return command.NewGroup("keeper", "Let a program approve recoveries for you, so that nobody has to act after a reboot",
 		newSetup(env), newRun(env), newStatus(env), newAccept(env), newRevoke(env), newVouch(env))
 }
 
@@ -28,17 +28,19 @@ func needsDir(c *cobra.Command) error {
 }
 
 func urlsFlag(c *cobra.Command) *[]string {
-	return c.Flags().StringSlice("url", nil, "address of a node, instead of those of the set-up; may be repeated")
+	return c.Flags().StringSlice("url", nil, "address of a node, instead of the addresses from synod keeper setup; may be repeated")
 }
 
 func newAccept(env *command.Env) *cobra.Command {
 	c := &cobra.Command{
-		Use: "accept --dir DIR", Short: "Accept a keeper's alerts, so that it acts again",
-		Long: `Prints the keeper's alerts, and removes them. The keeper may keep running. From
-then on, it demands the changed rules of a recovery, and allows their code.
+		Use: "accept --dir DIR", Short: "Accept a keeper's alerts, so that the keeper can approve recoveries again",
+		Long: `Prints the keeper's alerts, and removes them. You need not stop the keeper. From
+then on, the keeper expects the changed rules in a recovery, and trusts the code
+that these rules allow.
 
-If members have signed a recovery that has lost transactions, the command names
-them, and asks you; without a terminal, pass their number with --accept-loss.`,
+If members have signed a recovery that has lost transactions, the command lists
+these transactions, and asks you to confirm the loss. In a script, pass their
+number with --accept-loss.`,
 		Example: "  synod keeper accept --dir keeper", Args: command.Args(cobra.NoArgs),
 	}
 	p, o, urls, consent := command.NewPrinter(env, c), dirFlag(env, c), urlsFlag(c), monitorcmd.NewConsent(env, c)
@@ -48,7 +50,7 @@ them, and asks you; without a terminal, pass their number with --accept-loss.`,
 		}
 		accepted, err := keeper.Accept(cmd.Context(), *o, *urls, *consent)
 		if monitor.LacksFloor(err) {
-			return hint.Add(err, "the node lacks transactions of this keeper's trust file, and no recovery that members have signed explains that: pass another node with --url")
+			return hint.Add(err, "the node lacks transactions that the keeper has seen, and members have signed no recovery that explains the loss: pass another node with --url")
 		}
 		if err != nil {
 			return err

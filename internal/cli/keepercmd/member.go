@@ -102,7 +102,7 @@ const ifStolen = `If the keeper's directory was stolen, a revocation is not enou
 
 func newRevoke(env *command.Env) *cobra.Command {
 	c := &cobra.Command{
-		Use: "revoke --as MEMBER", Short: "End your keeper's right to act for you",
+		Use: "revoke --as MEMBER", Short: "Revoke your keeper's right to act for you",
 		Long:    "The service refuses your keeper from now on. That needs no vote.\n\n" + ifStolen,
 		Example: "  synod keeper revoke --as keys/member0 --policy trust.json", Args: command.Args(cobra.NoArgs),
 	}
@@ -125,7 +125,7 @@ func (m *memberCommand) revoke(ctx context.Context, cmd *cobra.Command, cl *clie
 		return err
 	}
 	err = m.printer.Line(map[string]any{"member_id": id, "revoked": true},
-		"member %s has no keeper now: stop it, and delete its directory", command.ShortID(string(id)))
+		"member %s has no keeper now: stop the keeper, and delete its directory", command.ShortID(string(id)))
 	m.say("%s", ifStolen)
 	return err
 }
@@ -133,9 +133,10 @@ func (m *memberCommand) revoke(ctx context.Context, cmd *cobra.Command, cl *clie
 func newVouch(env *command.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use: "vouch --as HOST --service-cert FILE", Short: "Tell keepers that you have started this recovery on virtual nodes",
-		Long: `Virtual nodes prove nothing, so keepers help only a recovery for which their
---host has vouched. Run this command after you have started a recovery that is to
-replace the lost service, and never for a copy. A managed service does it for you.
+		Long: `Virtual nodes cannot prove who runs them. So a keeper approves a recovery only
+after the member of its --host has signed the new key, which this command does.
+Run it after you have started a recovery that is to replace the lost service,
+and never for a copy. A managed service signs for you.
 
 --service-cert must be the file that your own recovering node has written. With a
 certificate from the network, an impostor would get the keepers' shares.`,
@@ -186,5 +187,5 @@ func (m *memberCommand) vouch(ctx context.Context, cmd *cobra.Command, cl *clien
 			return err
 		}
 	}
-	return m.printer.Line(map[string]any{"member_id": id, "fingerprint": key}, "member %s vouches for the recovery %s", command.ShortID(string(id)), key)
+	return m.printer.Line(map[string]any{"member_id": id, "fingerprint": key}, "member %s has signed the new key of the recovery, %s", command.ShortID(string(id)), key)
 }

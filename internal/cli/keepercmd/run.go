@@ -26,15 +26,16 @@ import (
 	"synod/internal/node/series"
 )
 
-const runHelp = `Follows the service like synod monitor. After the loss of all nodes, it votes to
-open the recovered service, sends your share, and signs the succession. It does
-so only if the recovery has allowed code, the same rules, and all transactions
-that the keeper has seen. Otherwise it calls you, and names the command to run.
+const runHelp = `Watches the service, as synod monitor does. After all nodes have stopped, the
+keeper votes to open the recovered service, sends your share, and signs the new
+key. The keeper first checks that the recovery runs allowed code, and has the
+same rules and all transactions that the keeper has seen. If a check fails, the
+keeper alerts you, and names the command to run.
 
-It needs nothing but --dir. Do not run two copies of one directory.
+The keeper needs only --dir. Do not run two keepers from copies of one directory.
 
 With --once, exit code 3 means that the keeper needs you, and 5 that the service
-is lost or still being recovered.`
+is down or still being recovered.`
 
 // runCommand is synod keeper run.
 type runCommand struct {
@@ -52,7 +53,7 @@ func newRun(env *command.Env) *cobra.Command {
 	}
 	r := &runCommand{loop: monitorcmd.Loop{Env: env, Printer: command.NewPrinter(env, c)}}
 	o, urls := dirFlag(env, c), urlsFlag(c)
-	c.Flags().BoolVar(&r.loop.Once, "once", false, "poll once, take at most one step of a recovery, and end")
+	c.Flags().BoolVar(&r.loop.Once, "once", false, "poll once, take at most one step of a recovery, and exit")
 	monitorcmd.AddAlertFlags(c, &r.loop.Metrics, &r.loop.Webhook)
 	c.RunE = func(cmd *cobra.Command, _ []string) (err error) {
 		if o.Dir == "" {
@@ -142,18 +143,18 @@ func remedyOf(out keeper.Outcome, dir, url string) string {
 	virtual := !out.Poll.Baseline.Anchor.Hardware
 	switch out.Remedy {
 	case delegation.RemedyAccept:
-		return "find the cause, with the other members. If it is harmless, run synod keeper accept --dir " + hint.Quote(dir)
+		return "find the cause with the other members. If the cause is harmless, run synod keeper accept --dir " + hint.Quote(dir)
 	case delegation.RemedyApprove:
 		return fmt.Sprintf("ask the operator what has happened. To decide about the recovery yourself, run synod recovery approve --as MEMBER --url %s --anchor %s",
 			hint.Quote(cmp.Or(out.Address, url)), hint.Quote(keeper.AnchorFile(dir, out)))
 	case delegation.RemedySign:
-		return "agree with the other members which one counts. If it is the one that runs, run synod trust sign, and then " + reboot.KeeperSetup("", virtual) + " with a new --dir"
+		return "agree with the other members which service to keep. To keep the running service, run synod trust sign, and then " + reboot.KeeperSetup("", virtual) + " with a new --dir"
 	case delegation.RemedyHelper:
 		return "find the cause with synod member check-key, as the user that runs the keeper. After a wrong PIN, restart the keeper"
 	case delegation.RemedySetup:
-		return "stop the keeper. If you still want one, run " + reboot.KeeperSetup("", virtual) + " again; with a new member key, use a new --dir"
+		return "stop the keeper. If you still want a keeper, run " + reboot.KeeperSetup("", virtual) + " again; with a new member key, use a new --dir"
 	default:
-		return "make room on the disk of " + dir + ", or repair the file that the keeper's warning names. It then goes on by itself"
+		return "make room on the disk of " + dir + ", or repair the file named in the keeper's warning. The keeper then continues by itself"
 	}
 }
 
@@ -184,7 +185,7 @@ func statusOf(out keeper.Outcome) status {
 }
 
 func (s status) line() string {
-	holds := fmt.Sprintf("it holds service %s up to %s", command.ShortID(s.Fingerprint), s.TransactionID)
+	holds := fmt.Sprintf("it has verified service %s up to transaction %s", command.ShortID(s.Fingerprint), s.TransactionID)
 	return fmt.Sprintf("the keeper is %s: %s", s.State, cmp.Or(s.Reason, holds))
 }
 

@@ -28,24 +28,26 @@ import (
 	"synod/internal/trust"
 )
 
-const setupHelp = `Makes a key for your keeper, and tells the service that it may act for you in
-a recovery. That needs no vote, and replaces your earlier keeper. --dir gets all
-that synod keeper run needs, with a copy of your encryption key but without your
-signing key. Keep it secret, on a machine that the operator does not control.
-The copy has no passphrase. A key behind a key helper is not copied: the keeper
-runs the helper.
+const setupHelp = `Makes a key for your keeper, and tells the service that this key may act for you
+in a recovery. That needs no vote, and replaces your earlier keeper. The command
+writes all that synod keeper run needs to --dir, including a copy of your
+encryption key without a passphrase, but not your signing key. Keep the directory
+secret, on a machine that the operator does not control. A key behind a key
+helper is not copied: the keeper runs the helper.
 
-On hardware, --policy must name the code. On virtual nodes, --host must name who
-starts the nodes: in a managed network, pass --host operator. A service with
-seats needs no --host: the keeper follows the seats, and their addresses.
+On hardware, --policy must list the allowed code. On virtual nodes, --host must
+name the member who starts the nodes: in a managed network, pass --host operator.
+A service with seats needs no --host: the keeper trusts the hosts of the seats,
+and learns their addresses.
 
 To change settings, stop the keeper, and repeat the command with all its flags.
 If your key is kept elsewhere, pass --cert and --digest-out, send the request
 with synod proposal submit, and repeat the command.
 
-A member whose key is in a browser can make a keeper's file in the portal. Pass
-that with --from instead of --as. It has no signing key, and names the service.
-On hardware, --policy adds the code. Delete the file after the set-up.`
+If your key is in a browser, make a keeper's file in the portal, and pass the
+file with --from instead of --as. The file identifies the service, and does not
+contain your signing key. On hardware, also pass --policy with the allowed code.
+Delete the file after the set-up.`
 
 // setupCommand is synod keeper setup.
 type setupCommand struct {
@@ -78,9 +80,9 @@ func newSetup(env *command.Env) *cobra.Command {
 	several.StringSliceVar(&s.settings.URLs, "url", []string{s.conn.URL}, "address of a node, also after a recovery; may be repeated (SYNOD_URL)")
 	*f.Lookup("url") = *several.Lookup("url")
 	f.Lookup("timeout").Usage = fmt.Sprintf("time limit; if you pass it, also for the requests of the keeper, instead of %s", keeper.DefaultTimeout)
-	f.StringArrayVar(&s.hosts, "host", nil, `certificate of a member who may vouch for a recovery on virtual nodes, or "operator"; may be repeated`)
-	f.DurationVar(&s.settings.Wait, "wait", keeper.DefaultWait, "act only after the service has had no quorum for this time")
-	f.DurationVar(&s.settings.MaxProofAge, "max-proof-age", keeper.DefaultMaxProofAge, "act only if the last successful poll is at most this old")
+	f.StringArrayVar(&s.hosts, "host", nil, `certificate of a member who may sign the new key of a recovery on virtual nodes, or "operator"; may be repeated`)
+	f.DurationVar(&s.settings.Wait, "wait", keeper.DefaultWait, "approve a recovery only after the service has had no quorum for this time")
+	f.DurationVar(&s.settings.MaxProofAge, "max-proof-age", keeper.DefaultMaxProofAge, "approve a recovery only if the keeper has verified the service within this time")
 	f.DurationVar(&s.settings.Interval, "interval", keeper.DefaultInterval, "pause between two polls")
 	f.StringVar(&s.encryptionKey, "encryption-key", "", "the member's private encryption key (default NAME_enc_privk.pem)")
 	f.StringVar(&s.from, "from", "", "a keeper's `file` from the portal, instead of --as")
@@ -120,7 +122,7 @@ func (s *setupCommand) run(cmd *cobra.Command) error {
 	}
 	err = s.env.State().NoteKeeperAnchors(plan.ID, filepath.Dir(keeper.AnchorFile(s.options.Dir, out.First)))
 	if err != nil {
-		command.Warn(s.env, "the keeper's directory was not noted, so synod recovery approve needs its anchor in --anchor: %s", err)
+		command.Warn(s.env, "the path of the keeper's directory was not saved, so pass the keeper's anchor file to synod recovery approve with --anchor: %s", err)
 	}
 	return s.show(plan, out)
 }
@@ -232,7 +234,7 @@ func (s *setupCommand) certificatesOf(ctx context.Context, cl *client.Client, ho
 
 func (s *setupCommand) show(plan keeper.Plan, out *keeper.Installed) error {
 	if !command.IsTrustFile(plan.Policy) || s.handed != nil { // the host may have served the page that wrote the file
-		s.say("the keeper follows a majority of these members; compare their IDs with what they tell you:")
+		s.say("the keeper trusts what a majority of these members signs; ask each member to confirm the ID:")
 		for _, m := range out.Trust.Consortium.Members {
 			s.say("  %s", propose.MemberLine(m))
 		}
@@ -250,7 +252,7 @@ func (s *setupCommand) show(plan keeper.Plan, out *keeper.Installed) error {
 %s
 %s
 %s
-next: keep it running, for example with the systemd unit synod-keeper@.service, or with
+next: keep the keeper running, for example with the systemd unit synod-keeper@.service, or with
   synod keeper run --dir %s`, command.ShortID(string(plan.ID)), dir, result.text(), out.Summary, s.explainLimit(out), hint.Quote(dir))
 	return cmp.Or(err, failureOf(out.First, dir, s.conn.URL))
 }
@@ -261,10 +263,10 @@ func (s *setupCommand) explainLimit(out *keeper.Installed) string {
 	if s.settings.MaxProofAge%time.Hour == 0 {
 		limit = strings.TrimSuffix(limit, "0m0s")
 	}
-	text := fmt.Sprintf("it acts for up to %s after its last poll (--max-proof-age). After a longer outage, people decide,\n"+
-		"because a host could have cut it off, and dropped what was committed since", limit)
+	text := fmt.Sprintf("the keeper approves a recovery for up to %s after it last verified the service (--max-proof-age).\n"+
+		"After a longer outage, you must approve: a host could have blocked the keeper, and dropped newer transactions", limit)
 	if out.First.Poll.Baseline.Anchor.Hardware || s.settings.MaxProofAge != keeper.DefaultMaxProofAge {
 		return text
 	}
-	return text + ".\nThe host of virtual nodes can change their data anyway: to outlast a weekend, repeat this with --max-proof-age " + reboot.VirtualProofAge
+	return text + ".\nThe host of virtual nodes can change their data anyway: to cover a weekend, repeat this command with --max-proof-age " + reboot.VirtualProofAge
 }

@@ -20,14 +20,14 @@ import (
 
 func newStatus(env *command.Env) *cobra.Command {
 	c := &cobra.Command{
-		Use: "status", Short: "Show whether enough keepers are alive and current",
-		Long: `Shows what each member's keeper has last reported to the service. A keeper is
-current if it holds the last change of the rules, the users and the shares.
-You need no key.
+		Use: "status", Short: "Show whether enough keepers are running and up to date",
+		Long: `Shows what each member's keeper has last reported to the service. A keeper is up
+to date if it has verified the last change of the rules, the users and the shares.
+HOLDS is the last transaction that the keeper has verified. You need no key.
 
-Exit code 3: too few are alive and current to open the service after a reboot.
-During a recovery, your trust file does not accept the new key yet. The command
-then marks the reports as unverified, and also ends with exit code 3.`,
+Exit code 3: too few keepers are running and up to date to open the service after
+a reboot. During a recovery, your trust file does not accept the new key yet. The
+command then marks the reports as unverified, and also exits with code 3.`,
 		Example: "  synod keeper status --url https://127.0.0.1:8000 --policy trust.json", Args: command.Args(cobra.NoArgs),
 	}
 	p, conn := command.NewPrinter(env, c), command.NewConn(env, c)
@@ -48,8 +48,8 @@ then marks the reports as unverified, and also ends with exit code 3.`,
 		if err != nil || summary.Enough {
 			return err
 		}
-		return hint.Add(command.Unverified(errors.New("too few keepers are alive and hold the last change of the rules, so keepers could not open the service after a reboot")),
-			"members without a keeper run "+reboot.KeeperSetupAnywhere+". The others look at the output of synod keeper run")
+		return hint.Add(command.Unverified(errors.New("too few keepers are running and up to date, so keepers could not open the service after a reboot")),
+			"members without a keeper run "+reboot.KeeperSetupAnywhere+". The other members read their keeper's log")
 	}
 	return c
 }
@@ -65,7 +65,7 @@ func printSummary(p *command.Printer, s *delegation.Summary) error {
 	}
 	text := s.String()
 	if s.Enough {
-		text += "\nenough keepers hold the last change of the rules: they would open the service after a reboot"
+		text += "\nenough keepers are running and up to date: they would open the service after a reboot"
 	}
 	_, err = fmt.Fprintln(p.Out, text)
 	return err

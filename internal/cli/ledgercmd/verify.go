@@ -39,7 +39,7 @@ have the service's record of what it has let go.
 
 A trust file (--policy) replaces the certificate, also after a recovery: members
 must have signed the succession to the ledger's last key, and the ledger must
-contain the file's floor if it reaches that far.
+contain the transaction that the file records, if the ledger reaches that far.
 
 ` + verdict.Help + formsHelp,
 		Example: "  synod ledger verify workspace/0.ledger --service-cert service_cert.pem\n  synod ledger verify workspace/0.ledger --governance -o json\n" +

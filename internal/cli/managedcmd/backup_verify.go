@@ -208,7 +208,7 @@ func (v *backupVerifier) printBackup(files int, size int64, key *string) {
 func (v *backupVerifier) printServerCheck(found model.BackupCheck) error {
 	if v.keys.file != nil {
 		v.keys.addEarlier(found.SignedUpTo)
-		found.Warnings = append(found.Warnings, "the server has not compared the backup with the trust file's floor")
+		found.Warnings = append(found.Warnings, "the server has not compared the backup with the transaction that the trust file records")
 	}
 	err := v.keys.compare(&found.BackupSigner)
 	if err != nil {

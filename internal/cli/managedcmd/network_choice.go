@@ -55,7 +55,7 @@ func (u *networkUp) settleChoice(ctx context.Context, c *client.Client, p *netwo
 			err = fmt.Errorf("the node reports %.300q", cmp.Or(sealing.Error, sealing.SealingKey))
 		}
 		if ctxtime.Sleep(ctx, 100*time.Millisecond) != nil {
-			return hint.Add(fmt.Errorf("the network is open, but has not sealed its keys, so a reboot would need people: %w", err),
+			return hint.Add(fmt.Errorf("the network is open, but has not sealed its keys, so members would have to approve a recovery after a reboot: %w", err),
 				"see synod network logs "+u.dir)
 		}
 	}

@@ -33,7 +33,7 @@ key in the browser, with which they sign in to this network only. Members are
 then added by a proposal, which the portal prepares under Members. For a key
 in a file or an HSM, the link goes to synod network join.
 
-Whoever has the link can accept the invitation: send it on a private way.`,
+Whoever has the link can accept the invitation: send the link privately.`,
 		Example: "  synod network invite bank Contoso\n  synod network invite bank \"Audit Ltd\" --role reader --days 30",
 		Args:    command.Args(cobra.ExactArgs(2)),
 	}

@@ -35,18 +35,18 @@ func newNetworkUp(env *command.Env) *cobra.Command {
 		Use:   "up [NAME]",
 		Short: "Create a network for development, with a member of your own, and open it",
 		Long: `Makes a member's keys in the directory NAME, creates a network with that member,
-compares it with its charter, activates the member, and waits until the network
-is open. The service's certificate, the charter and a trust file are written to
-the same directory. Run the command again to resume after a failure. While a
-recovery waits for votes or shares, it replaces no file, and names the command
-that approves the recovery.
+compares the network with its charter, activates the member, and waits until the
+network is open. The service's certificate, the charter and a trust file are
+written to the same directory. Run the command again to resume after a failure.
+If a recovery waits for votes or shares, the command replaces no file, and tells
+you how to approve the recovery.
 
 With --kind ledger, the member is also the ledger's administrator.
 
 Without --after-reboot, the network stays down after a reboot of this machine
-until you approve its recovery. With sealed-resume, it comes back by itself, but
-anyone who has the server's directory can read its data, or bring back an older
-copy. With keepers, the command prints how to set up your keeper.`,
+until you approve its recovery. With sealed-resume, the network comes back by
+itself, but anyone who has the server's directory can read the data, or bring
+back an older copy. With keepers, the command prints how to set up your keeper.`,
 		Example: "  synod network up dev --after-reboot sealed-resume",
 		Args:    command.Args(cobra.MaximumNArgs(1)),
 	}
@@ -170,7 +170,7 @@ func (u *networkUp) printResult(p *command.Printer, net *networkResource, isLedg
 	choice := explainChoice(net.Properties)
 	if net.Properties.AfterReboot == reboot.Keepers {
 		result.KeeperSetup, result.KeeperRun = u.keeperCommands(url, member, serviceCert)
-		choice += fmt.Sprintf("A reboot needs you until your keeper runs. Set it up, and keep it running:\n  %s\n  %s\n", result.KeeperSetup, result.KeeperRun)
+		choice += fmt.Sprintf("Until your keeper runs, you must approve the recovery after a reboot. Set the keeper up, and keep it running:\n  %s\n  %s\n", result.KeeperSetup, result.KeeperRun)
 	}
 	next := fmt.Sprintf("To call it:\n  curl --cacert %s %s", hint.Quote(serviceCert), hint.Quote(url+"/node/network"))
 	if isLedger && u.saver.Wanted() {

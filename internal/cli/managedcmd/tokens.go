@@ -94,7 +94,7 @@ func newTokensRenew(env *command.Env) *cobra.Command {
 		Use:   "renew ID",
 		Short: "Give an access token a new end",
 		Long: `The token stays the same, so scripts need no change. This also works for 30 days
-after its end. Only its owner can renew it, and not with an access token.`,
+after the token has expired. Only its owner can renew it, and not with an access token.`,
 		Example: "  synod server tokens renew k3vq7m2xw5ab --days 90",
 		Args:    command.Args(cobra.ExactArgs(1)),
 	}

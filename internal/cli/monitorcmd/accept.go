@@ -14,19 +14,21 @@ import (
 	"synod/internal/member/monitor"
 )
 
-const acceptHelp = `Prints the alerts of --dir, and removes them. The monitor may keep running.
+const acceptHelp = `Prints the alerts of --dir, and removes them. You need not stop the monitor.
 
-After a rollback, a fork or a new identity, it asks the first --url, and moves the
-monitor and the anchor to that history. It names the transactions that the
-recovery or the resume has lost, and asks you; without a terminal, pass their
-number with --accept-loss. An identity that no policy verifies needs --fingerprint.
-After that, change --service-cert to the new certificate.
+After a rollback, a fork or a new identity, the command asks the first --url, and
+accepts that node's history for the monitor and for your later recoveries. The
+command lists the transactions that the recovery or the resume has lost, and asks
+you to confirm. In a script, pass their number with --accept-loss. An identity
+that no policy verifies needs --fingerprint. After that, change --service-cert to
+the new certificate.
 
-With a trust file, a recovery that members have signed needs this command only if
-it has lost transactions. If it has lost the file's floor, get a new file first.
+With a trust file, you need this command after a recovery that members have signed
+only if transactions were lost. If the transaction that the trust file records was
+lost too, get a new trust file first.
 
-With --state, it does the same for the state file of a client or of synod proxy.
-End that program first.`
+With --state, the command does the same for the state file of a client or of
+synod proxy. Stop that program first.`
 
 func newAccept(env *command.Env) *cobra.Command {
 	c := &cobra.Command{

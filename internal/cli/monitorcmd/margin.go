@@ -48,7 +48,7 @@ func (l *Loop) watchMargin(ctx context.Context) {
 
 func (l *Loop) warnOfMargin(err error) {
 	if err != nil {
-		command.Warn(l.Env, "an alert about the margin may be repeated, or lack its end: %s", err)
+		command.Warn(l.Env, "an alert about missing nodes may be repeated, or its end may not be reported: %s", err)
 	}
 }
 

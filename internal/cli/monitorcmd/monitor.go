@@ -21,17 +21,18 @@ const (
 	unprovenAfterDefault = 5 * time.Minute
 )
 
-const monitorHelp = `Verifies that each new signed root extends the last one, and keeps the anchor
-that synod recovery demands. Run it on your own machine.
+const monitorHelp = `Verifies that each new signed root extends the last one, and saves the last
+transaction, which synod recovery then requires of a recovered ledger. Run the
+monitor on your own machine.
 
-Raises an alert at a rollback, a fork, a new identity, refused evidence, a change
-of code, constitution or members, and if no node proves the history for
---unproven-after. An alert stays in --dir until synod monitor accept. Until then,
-the anchor does not move.
+The monitor raises an alert at a rollback, a fork, a new identity, refused
+evidence, a change of code, constitution or members, and if no node proves the
+history for --unproven-after. An alert stays in --dir until you run synod monitor
+accept. Until then, the monitor saves no newer transaction for synod recovery.
 
-With a trust file (--policy), it goes on by itself after a recovery that members
-have signed, unless that has lost transactions. A key that they have not signed
-raises an alert, which ends when they have.
+With a trust file (--policy), the monitor continues by itself after a recovery
+that members have signed, unless transactions were lost. A new key raises an
+alert until members have signed that key.
 
 With --once or --exit-on-alert, exit code 3 means that there is an alert, or that
 the service is refused.`
@@ -172,5 +173,5 @@ func withExitCode(err error) error {
 
 func (m *runner) alertError(o monitor.Outcome) error {
 	return hint.Add(command.Unverified(fmt.Errorf("%s in %s", command.Counted(len(o.Alerts), "alert"), m.Dir)),
-		"find the cause, with the other members. If it is harmless, run synod monitor accept")
+		"find the cause with the other members. If the cause is harmless, run synod monitor accept")
 }

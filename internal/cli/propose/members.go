@@ -201,7 +201,7 @@ func (v *Votes) checkResult(ctx context.Context) {
 	earlier := len(unproven.Members) - len(unproven.Added) + len(unproven.Removed)
 	if confirmed < succession.Majority(earlier) {
 		advice := cmp.Or(v.conn.Env().State().InsteadOfSigning(ctx, v.client), "members sign them with synod trust sign")
-		v.warn("too few members have signed the present members, so trust files do not follow: %s", advice)
+		v.warn("too few members have signed the current list of members, so trust files do not accept it: %s", advice)
 	}
 }
 

@@ -24,29 +24,31 @@ import (
 	"synod/internal/member/pemfile"
 )
 
-const approveHelp = `Does all that a recovery needs from a member. It checks the recovering service,
-votes to open it, sends the recovery share, and signs the succession. In between
-it waits, and says for whom. Members run it in any order or at the same time,
-also beside keepers. It is safe to stop it and to repeat it.
+const approveHelp = `Does all that a recovery needs from a member. The command checks the recovering
+service, votes to open it, sends your recovery share, and signs the new key.
+Between these steps, it says for whom it waits. Members can run the command in any
+order or at the same time, also while keepers run. You can stop and repeat it.
 
 Name the LOST service as you always do, with --policy or --service-cert. Without
-both, the command takes the service that your record has for --url.
+either, the command uses the service that this machine has saved for --url.
 
 On hardware, the node's evidence must satisfy --policy. Virtual nodes prove
-nothing, so their host must vouch for the new key: the operator member in your
-record, or the member of --host. If none does, get the new certificate or its
-fingerprint from the operator, and pass --next-identity or --fingerprint.
+nothing, so their host must sign the new key: the operator member in your saved
+state, or the member of --host. If no such host signs, get the new certificate or
+its fingerprint from the operator, and pass --next-identity or --fingerprint.
 
-It says what has changed since your last visit. On hardware, a change that no
-signed ballots explain is a doubt, and so is a machine that was never allowed.
-The command then asks you, or in a script sends nothing, and names the flag that
-accepts it. A loss always needs --accept-loss. No flag accepts a banned machine.
+The command lists what has changed since your last visit. On hardware, it warns of
+a change that no signed ballots explain, and of a machine that was never allowed.
+On a terminal, it then asks you to confirm. In a script, it sends nothing, and
+prints the flag that confirms the warnings. Lost transactions always need
+--accept-loss. No flag accepts a banned machine.
 
-With seats, it waits until more than half of them have offered their ledgers,
-and refuses if another is longer. --without-seat leaves a seat out of both.
+With seats, the command waits until more than half of the seats have offered their
+ledgers, and refuses the recovery if another seat's ledger is longer.
+--without-seat leaves a seat out of both checks.
 
-At the end, it replaces the file of --service-cert with the new certificate, and
-keeps the old one beside it. A trust file needs no change.
+At the end, the command replaces the file of --service-cert with the new
+certificate, and keeps the old file beside it. A trust file needs no change.
 
 Exit code 3: a check failed. 6: you have done all that you can do so far, and
 other members or hosts are missing; run the command again later.`
@@ -98,19 +100,19 @@ type waitsForMembers struct{ *candidate.Waiting }
 func (e waitsForMembers) Error() string { return e.String() }
 func (waitsForMembers) Unwrap() error   { return command.ErrUndecided }
 func (waitsForMembers) Hint() string {
-	return "they run synod recovery approve. Run it again yourself, until it ends with exit code 0"
+	return "ask these members to run synod recovery approve. Then repeat your command until it exits with code 0"
 }
 
 // These end a round in which no member has to act.
 var (
 	errNodesWork = errors.New("waiting for the nodes to open the service")
-	errNoHostYet = errors.New("waiting for the host to vouch for the new key. To go on without that, pass --next-identity or --fingerprint")
+	errNoHostYet = errors.New("waiting for the host to sign the new key. To continue without that signature, pass --next-identity or --fingerprint")
 )
 
 func newRecoveryApprove(env *command.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "approve --as MEMBER",
-		Short: "Do a member's whole part in a recovery",
+		Short: "Check a recovery, vote for it, send your share, and sign the new key",
 		Long:  approveHelp,
 		Example: `  synod recovery approve --as keys/member0 --url https://127.0.0.1:8000 --policy trust.json
   synod recovery approve --as keys/member0 --service-cert service_cert.pem --next-identity new_cert.pem`,
@@ -121,18 +123,18 @@ func newRecoveryApprove(env *command.Env) *cobra.Command {
 	f := c.Flags()
 	f.StringArrayVar(&a.as, "as", nil, propose.AsHelp+"; may be repeated")
 	f.StringVar(&a.keyFile, "encryption-key", "", "the member's private encryption key (default NAME_enc_privk.pem)")
-	f.StringArrayVar(&a.hostFiles, "host", nil, "certificate `file` of the member who vouches for virtual nodes; may be repeated (default: the operator members in your record)")
-	f.StringArrayVar(&a.withoutSeats, "without-seat", nil, "go on without the offer of the seat with this `name`, and lose what only its host has; may be repeated")
+	f.StringArrayVar(&a.hostFiles, "host", nil, "certificate `file` of the member who signs the new key of virtual nodes; may be repeated (default: the operator members in your saved state)")
+	f.StringArrayVar(&a.withoutSeats, "without-seat", nil, "continue without the ledger of the seat with this `name`, and lose the transactions that only its host has; may be repeated")
 	f.StringVar(&a.nextFile, "next-identity", "", "PEM file with the certificate that the recovering service must have")
 	f.StringVar(&a.fingerprint, "fingerprint", "", "fingerprint that the recovering service must have, in hex")
 	f.BoolVar(&a.isCopy, "copy", false, copyHelp)
 	f.BoolVar(&a.replaceOriginal, "replace-original", false, "make a copy the successor of the original service")
-	f.BoolVar(&a.noWait, "no-wait", false, "end with exit code 6 instead of waiting for other members")
+	f.BoolVar(&a.noWait, "no-wait", false, "exit with code 6 instead of waiting for other members")
 	f.StringVar(&a.out, "out", "", "file to write the new certificate to, instead of the file of --service-cert")
 	f.Lookup("service-cert").Usage = "your saved certificate of the lost service, PEM (SYNOD_SERVICE_CERT)"
 	f.Lookup("policy").Usage = "your trust file, or a file with the code that may recover the service (SYNOD_POLICY)"
-	f.Lookup("anchor").Usage = "file with the anchor (default: the newest of your member commands and of your keeper on this machine)"
-	f.Lookup("timeout").Usage = "end after this time; 0: never"
+	f.Lookup("anchor").Usage = "file with the last transaction that you have seen (default: the newest that your commands or your keeper have saved on this machine)"
+	f.Lookup("timeout").Usage = "give up after this time; 0: never"
 	f.Lookup("timeout").DefValue = approveTimeout.String()
 	a.conn.Timeout = approveTimeout
 	c.RunE = func(cmd *cobra.Command, _ []string) error {
@@ -341,9 +343,9 @@ func (a *approveCommand) finish(err error) error {
 	case !result.Open:
 		line += " is not open yet"
 	case isWait:
-		line += " is open, but clients with a trust file do not follow yet"
+		line += " is open, but clients with a trust file do not accept its new key yet"
 	case a.attempt.isCopy:
-		line += " is open as a copy, so trust files do not follow it"
+		line += " is open as a copy, so trust files do not accept its key"
 	default:
 		line += " is open, and needs nothing more from you"
 	}

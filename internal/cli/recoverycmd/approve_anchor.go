@@ -37,7 +37,7 @@ func (a *approveCommand) keeperSeen(dir state.Dir, key string) *recovery.Seen {
 	}
 	if !a.warnedOfAnchor {
 		a.warnedOfAnchor = true
-		command.Warn(a.env, "the check goes on without your keeper's anchor; you can pass a copy with --anchor: %s", err)
+		command.Warn(a.env, "the check continues without what your keeper has seen; you can pass a copy of the keeper's anchor file with --anchor: %s", err)
 	}
 	return &recovery.Seen{}
 }

@@ -68,7 +68,7 @@ func (a *approveCommand) connect(ctx context.Context) error {
 		if a.attempt.result.ServiceKey == service.Fingerprint() {
 			return nil
 		}
-		a.say("the recovery has begun again with another key, which needs its own check")
+		a.say("the recovery has begun again with another key, so the command repeats its checks")
 		a.said = ""
 	}
 	a.attempt = &attempt{service: service, reached: time.Now(), result: approval{ServiceKey: service.Fingerprint()}}
@@ -144,7 +144,7 @@ func (a *approveCommand) checkFor(ctx context.Context, m *approver) error {
 	}
 	return hint.Add(command.Unverified(recovery.ErrUnvouched),
 		"ask the operator for the new certificate or its fingerprint, and pass --next-identity FILE or --fingerprint HEX. "+
-			"If the host has vouched as a member, pass that member's certificate with --host")
+			"If the host has signed the new key as a member, pass that member's certificate with --host")
 }
 
 // isPinned reports whether the file of --service-cert names the new key. With --host, only that member's word counts.
@@ -156,17 +156,17 @@ func (a *approveCommand) isPinned() bool {
 func (a *approveCommand) describeProof(proof recovery.Proof) string {
 	switch {
 	case proof == recovery.ProofEvidence:
-		return "its evidence satisfies your policy"
+		return "the node's evidence satisfies your policy"
 	case proof == recovery.ProofHost && len(a.hosts) > 0:
-		return "the member of --host vouches for it"
+		return "the member of --host has signed this key"
 	case proof == recovery.ProofHost:
-		return "the operator member in your record vouches for it"
+		return "the operator member in your saved state has signed this key"
 	case len(a.next) > 0:
-		return "you have named it"
+		return "you have named this key"
 	case a.isPinned():
-		return "it is in " + a.conn.ServiceCert
+		return "this key is in " + a.conn.ServiceCert
 	}
-	return "you, or more than half of the members, have approved it before"
+	return "you, or more than half of the members, have approved this key before"
 }
 
 // remember shows the checked recovery, and saves it for the members' later commands.

@@ -17,12 +17,12 @@ import (
 type waitsForOffers struct{ seats []string }
 
 func (e waitsForOffers) Error() string {
-	return printable.OneLine("waiting for hosts: this ledger may lack commits until more than half of the seats have offered theirs. " +
-		"Offers are missing from " + strings.Join(e.seats, ", ") + ". If a host is gone for good, pass --without-seat NAME")
+	return printable.OneLine("waiting for hosts: more than half of the seats must offer their ledgers, because this ledger may lack committed transactions. " +
+		"Ledgers are missing from " + strings.Join(e.seats, ", ") + ". If a host is gone for good, pass --without-seat NAME")
 }
 func (waitsForOffers) Unwrap() error { return command.ErrUndecided }
 func (waitsForOffers) Hint() string {
-	return "see synod recovery offers. If your record lacks a host, pass the certificate of each with --host"
+	return "see synod recovery offers. If your saved state lacks a host, pass each host's certificate with --host"
 }
 
 // checkOffers keeps the members from approving a ledger that lacks commits which another host has. It follows the
@@ -67,7 +67,7 @@ func (a *approveCommand) checkOffers(ctx context.Context, approvers []*approver)
 	case isShorter && (needsVotes || !complete):
 		a.showOffers(rows)
 		err = fmt.Errorf("this ledger ends at %s, and the seat %.32q offers a longer one at %s, which ends at %s", survey.ledger.Last, longest.Seat, longest.URL, longest.Last)
-		return hint.Add(command.Unverified(err), fmt.Sprintf("repeat the command with --url %s. If it refuses that recovery, you can give up what only that host has with --without-seat %s",
+		return hint.Add(command.Unverified(err), fmt.Sprintf("repeat the command with --url %s. If the command refuses that recovery, you can give up the transactions that only that host has with --without-seat %s",
 			hint.Quote(longest.URL), hint.Quote(printable.OneLine(longest.Seat))))
 	case needsVotes && !complete:
 		return waitsForOffers{missing}
@@ -106,7 +106,7 @@ func (a *approveCommand) countedSeats(listed []seats.Seat, hosts []string) ([]se
 }
 
 func (a *approveCommand) showOffers(rows []seatOffer) {
-	a.say("the offers of the seats:")
+	a.say("the ledgers that the seats offer:")
 	for _, row := range rows {
 		a.say("  %s", strings.Join(row.cells(), "  "))
 	}

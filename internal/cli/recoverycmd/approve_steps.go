@@ -84,7 +84,7 @@ func (a *approveCommand) vote(ctx context.Context, m *approver, r *client.Recove
 	}
 	err := candidate.VoteToOpen(ctx, a.client, client.NewMember(a.client, m.signer), m.Approval, !m.voted)
 	if errors.Is(err, candidate.ErrRejected) {
-		return hint.Add(err, "ask them why. If you repeat this command, it proposes the opening again")
+		return hint.Add(err, "ask the other members why. If you repeat this command, it proposes the opening again")
 	}
 	if err == nil && !m.voted {
 		m.voted = true
@@ -148,7 +148,7 @@ func (a *approveCommand) afterOpening(ctx context.Context) error {
 	case status.Recovery != nil && status.Recovery.Signed < status.Recovery.Needed:
 		return waitsForMembers{unsigned(status.Recovery.Missing)}
 	case status.Refusal != "":
-		command.Warn(a.env, "%s does not follow this recovery: %s. Save the new certificate with --out, and make a new trust file from it with synod trust write",
+		command.Warn(a.env, "%s does not accept the new key: %s. Save the new certificate with --out, and make a new trust file from it with synod trust write",
 			a.policyFile, status.Refusal)
 	}
 	return nil
@@ -182,8 +182,8 @@ func (a *approveCommand) signSuccessions(ctx context.Context) error {
 			a.say("%s", signedLine(m.id(), out))
 		}
 		if out.Unproven != nil {
-			advice := cmp.Or(a.env.State().InsteadOfSigning(ctx, a.client), "check and confirm them with synod trust sign")
-			command.Warn(a.env, "the record of %s does not prove the present members: %s", m, advice)
+			advice := cmp.Or(a.env.State().InsteadOfSigning(ctx, a.client), "check and confirm the list with synod trust sign")
+			command.Warn(a.env, "the saved state of %s does not prove the current list of members: %s", m, advice)
 		}
 	}
 	return nil
@@ -198,8 +198,8 @@ func (a *approveCommand) refuseSignedCopy(ctx context.Context) error {
 	if err != nil || status.Recovery == nil || status.Recovery.Signed < status.Recovery.Needed {
 		return err
 	}
-	return hint.Add(command.Unverified(errors.New("this service is no copy: members or their keepers have signed its recovery, so clients follow it")),
-		"try nothing out in it. See who has signed with synod trust status, and stop one of the two services")
+	return hint.Add(command.Unverified(errors.New("this service is not a copy: members or their keepers have signed its recovery, so clients accept its key")),
+		"do not use this service for tests. See who has signed with synod trust status, and stop one of the two services")
 }
 
 // withdrawLeftovers removes the members' own proposals that another one has overtaken. They could do nothing,

@@ -14,7 +14,7 @@ import (
 )
 
 const (
-	settleDoubts    = "settle each of these doubts with a member who saw the lost service later"
+	settleDoubts    = "discuss each of these warnings with a member who has seen the lost service more recently"
 	askAboutMachine = "This is no ordinary recovery: ask each of the other members whether they have banned this machine or its code"
 )
 
@@ -31,8 +31,8 @@ func (r *recoveryCheck) ask(cmd *cobra.Command, err error) error {
 		refusal.Changes = "" // the question follows once the flag is there
 		return err
 	}
-	r.say("This recovery is in doubt:\n  - %s", strings.ReplaceAll(refusal.Message, "; ", "\n  - "))
-	question := "Have you settled these doubts with other members, and is this the recovery that they want?"
+	r.say("This recovery needs your confirmation, because of these warnings:\n  - %s", strings.ReplaceAll(refusal.Message, "; ", "\n  - "))
+	question := "Have you discussed these warnings with other members, and is this the recovery that they want?"
 	if refusal.Machine {
 		question = "Has each of the other members told you that this machine and its code are not banned, and may get your share?"
 	}

@@ -27,10 +27,9 @@ const checkHelp = `
 
 With --policy, the command first checks the founding statement of the recovery:
 the node's evidence satisfies the policy, the ledger is signed with the key of
---previous-identity, and it contains your anchor. The anchor is the newest
-transaction that your member commands have seen. A service on hardware needs
-this check. Exit code 3: it failed. With a trust file as --policy, you need no
---previous-identity.`
+--previous-identity, and the ledger contains the last transaction that your
+commands have seen. A service on hardware needs this check. Exit code 3: the
+check failed. With a trust file as --policy, you need no --previous-identity.`
 
 // recoveryCheck has the flags with which a member checks a recovery.
 type recoveryCheck struct {
@@ -50,15 +49,15 @@ func (r *recoveryCheck) addFlags(env *command.Env, c *cobra.Command) {
 	f := c.Flags()
 	f.StringVar(&r.previous, "previous-identity", "", "PEM file with the certificate of the lost service")
 	command.OwnPolicy(c, &r.policyFile, "your trust file, or a file with the code that may recover the service; see synod attest policy")
-	f.StringVar(&r.anchor, "anchor", "", "file with the anchor (default: the one that member commands have saved)")
-	f.Uint64Var(&r.acceptLoss, "accept-loss", 0, "accept a ledger that lacks this number of transactions up to the anchor")
-	f.StringVar(&r.acceptChanges, "accept-changes", "", "accept the doubts that a refusal has listed under this `digest`")
+	f.StringVar(&r.anchor, "anchor", "", "file with the last transaction that you have seen (default: the file that your commands have saved)")
+	f.Uint64Var(&r.acceptLoss, "accept-loss", 0, "accept a ledger that lacks this number of the transactions that you have seen")
+	f.StringVar(&r.acceptChanges, "accept-changes", "", "confirm the warnings that the command has listed with this `digest`")
 }
 
 // needsPolicy refuses to go on without a check.
 func needsPolicy(why string) error {
 	return hint.Add(command.Unverified(errors.New(why+", so the recovering node must prove its code")),
-		"pass your own policy file, which must name the code, with --policy, and your own copy of the lost service's certificate with --previous-identity")
+		"pass your own policy file, which must list the allowed code, with --policy, and your own copy of the lost service's certificate with --previous-identity")
 }
 
 // seen returns the member's state for a key, with the anchor of --anchor in place of its own.
@@ -111,7 +110,7 @@ func (r *recoveryCheck) verify(ctx context.Context, cmd *cobra.Command, cl *clie
 	case previous == "":
 		return nil, command.Usagef(cmd, "with --policy, pass your own copy of the lost service's certificate with --previous-identity")
 	case !r.policy.NamesCode():
-		return nil, command.Unverified(errors.New("the policy names no code"))
+		return nil, command.Unverified(errors.New("the policy lists no allowed code"))
 	}
 	text, err := textfile.ReadPEM(service)
 	if err != nil {
@@ -164,11 +163,11 @@ func (r *recoveryCheck) advised(err error, verdict *recovery.Verdict, sameKey bo
 	case refusal.Reason == signing.ReasonChanged, refusal.Reason == signing.ReasonBanned:
 		return withRemedy(refusal)
 	case refusal.Reason == signing.ReasonCopy:
-		advice = "to help with a copy, pass --copy. If clients are to follow this service instead, pass --copy now, and --replace-original to synod trust sign"
+		advice = "to approve a copy, pass --copy. If this service is to replace the original, pass --copy now, and --replace-original to synod trust sign"
 	case refusal.Reason == signing.ReasonLoss:
 		advice = "ask the operator for a longer ledger. A shorter one can bring back removed members and code. " + machineAdvice(refusal) + "To accept the loss, pass " + consentFlags(refusal)
 		if r.anchor != "" && verdict.Recovery.Seen == nil {
-			advice = "the anchor is for another key than --previous-identity: check that it is of this service. If so, " + advice
+			advice = "the file of --anchor is for another key than --previous-identity: check that the file belongs to this service. If so, " + advice
 		}
 	}
 	return hint.Add(command.Unverified(err), advice)
@@ -195,7 +194,7 @@ func (r *recoveryCheck) unchecked(ctx context.Context, cmd *cobra.Command, cl *c
 		r.warnWithoutPolicy(ctx, cl, members)
 		return nil
 	}
-	command.Warn(r.env, "the trust file names no code, so nothing proves which code recovers the service: its operator can read the shares that it gets")
+	command.Warn(r.env, "the trust file lists no allowed code, so nothing proves which code recovers the service: its operator can read the shares that it gets")
 	previous, err := r.previousKey()
 	if err != nil {
 		return err
@@ -215,7 +214,7 @@ func (r *recoveryCheck) unchecked(ctx context.Context, cmd *cobra.Command, cl *c
 	if err != nil {
 		return r.advised(err, verdict, false)
 	}
-	command.Warn(r.env, "what follows is only the node's word:")
+	command.Warn(r.env, "the following is reported by the node, and not verified:")
 	_, warnings := verdict.Unanswered(r.consent())
 	r.showLedger(verdict, warnings)
 	return nil

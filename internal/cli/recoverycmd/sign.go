@@ -216,7 +216,7 @@ func (s *signCommand) askToConfirm(ctx context.Context, cl *client.Client, out *
 	if change.First {
 		problem = "you have no record of the members yet, so your votes cannot sign a change of them"
 	}
-	s.say("the service lists these members, compared with your record:")
+	s.say("the service lists these members, compared with your saved state:")
 	propose.ShowChange(s.env.Stderr, change)
 	advice := "compare the IDs with the other members. If they are right, repeat the command with --members " + change.Digest
 	advice = cmp.Or(s.env.State().InsteadOfSigning(ctx, cl), advice)

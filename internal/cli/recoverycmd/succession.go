@@ -27,10 +27,10 @@ import (
 const signHelp = `
 
 Once the service is open, the command also signs its succession, so that clients
-with a trust file follow. If it cannot, it prints the step for later, and keeps
-its exit code; see synod trust sign.`
+with a trust file accept the new key. If the command cannot sign, it prints the
+step for later, and keeps its exit code; see synod trust sign.`
 
-const copyHelp = "the original service goes on: sign no succession for this copy, now or later"
+const copyHelp = "the original service keeps running: never sign this copy as its successor"
 
 const openingPoll = 100 * time.Millisecond
 
@@ -214,7 +214,7 @@ func withRemedy(err error) error {
 		return hint.Add(command.Unverified(err), "pass the lost service's trust file with --policy, or your own copy of its certificate with --previous-identity. "+
 			"If this is a copy beside the original, pass --copy")
 	case signing.ReasonNeedsPolicy:
-		return hint.Add(command.Unverified(err), "pass your own policy or trust file, which must name the code, with --policy")
+		return hint.Add(command.Unverified(err), "pass your own policy or trust file, which must list the allowed code, with --policy")
 	case signing.ReasonLoss:
 		return hint.Add(command.Unverified(err), "this may be a fork, a ledger that was cut, or a node that is behind. "+
 			machineAdvice(refusal)+"Only if the members have agreed to give that history up, as for a restored backup, pass "+consentFlags(refusal))
@@ -225,9 +225,9 @@ func withRemedy(err error) error {
 		return hint.Add(command.Unverified(err), consentAdvice(refusal))
 	case signing.ReasonBanned:
 		return hint.Add(command.Unverified(err), "send this node no share, and have the operator recover on an allowed machine. No flag accepts a ban. "+
-			"If members want to lift it, each of them votes for that in the recovering service, with synod proposal create --vote --service-cert NEW_CERTIFICATE")
+			"If members want to lift the ban, each of them votes for that in the recovering service, with synod proposal create --vote --service-cert NEW_CERTIFICATE")
 	case signing.ReasonCopy:
-		return hint.Add(command.Unverified(err), "to help with a copy, pass --copy. If clients are to follow this service instead, have the original stopped, and pass --replace-original")
+		return hint.Add(command.Unverified(err), "to approve a copy, pass --copy. If this service is to replace the original, have the original stopped, and pass --replace-original")
 	case signing.ReasonRecovery, signing.ReasonUnproven:
 		return hint.Add(command.Unverified(err), "compare your files, and the output of synod trust status, with those of other members")
 	default:
@@ -266,7 +266,7 @@ func signedLine(member synod.MemberID, out *signing.Output) string {
 	for i, key := range out.OldKeys {
 		keys[i] = command.ShortID(key)
 	}
-	return fmt.Sprintf("member %s has signed the recovery, so trust files follow it from the key %s", command.ShortID(string(member)), strings.Join(keys, " and "))
+	return fmt.Sprintf("member %s has signed the recovery, whose new key replaces the key %s in trust files", command.ShortID(string(member)), strings.Join(keys, " and "))
 }
 
 // successionOf returns who has signed for the last recovery, or nil if the node does not say.
@@ -282,7 +282,7 @@ func successionOf(ctx context.Context, env *command.Env, cl *client.Client) *sig
 // SuccessionLine says who has not signed a succession.
 func SuccessionLine(p *signing.Progress) string {
 	if p.Copy && p.Signed < p.Needed {
-		return "succession: none is needed, because this service is a copy by your record"
+		return "succession: none is needed, because you have marked this service as a copy"
 	}
 	line := fmt.Sprintf("succession: %s of %d needed", command.Counted(p.Signed, "signature"), p.Needed)
 	if len(p.Missing) > 0 {

@@ -27,7 +27,7 @@ node, which one host starts with synod seat run --start. It compares that servic
 with the files, and activates your member. When all founders have done so, it
 votes for a seat for each host, and for the opening. It then writes the trust file.
 
-On hardware, --policy names the code that you accept. Otherwise pass --virtual,
+On hardware, --policy lists the code that you accept. Otherwise pass --virtual,
 by which you agree that each host can read all data.
 
 You can repeat the command. Exit code 3: the service is not as the files say.

@@ -12,10 +12,10 @@ import (
 const runHelp = `Runs your node, and keeps your seat filled without a vote. After a reboot, it
 finds the service through any other node, retires your old node, and joins with a
 new one, which keeps the ledger files that it has verified. It also renews the
-node's certificate, and follows the recoveries that members have signed.
+node's certificate, and accepts the recoveries that members have signed.
 
 If the service loses its quorum, the command offers your ledger for a recovery,
-and keepers or members decide. It logs failures and tries again, so it ends only
+and keepers or members decide. It logs failures and tries again, so it exits only
 at a signal, or if its flags or files are wrong.
 
 With --virtual, it moves to a new binary at the path of --node as soon as members

@@ -107,7 +107,7 @@ func (r *report) addHeadroom(h headroom.Report) {
 	case h.Full != "":
 		r.Health, r.Reason = degraded, "the service is full, so writes that add data can be refused"
 	case h.Paused != "":
-		r.Health, r.Reason = degraded, "the service is open and takes writes, but a part of its primary waits for a shortage to end"
+		r.Health, r.Reason = degraded, "the service is open and takes writes, but the primary has paused some work because of a shortage"
 	}
 }
 

@@ -30,7 +30,7 @@ type ends struct {
 func (e *ends) String() string {
 	text := "the service's certificate " + expiry.Phrase(e.Service, time.Now())
 	if !e.Node.IsZero() {
-		text += "; a node's " + expiry.Phrase(e.Node, time.Now())
+		text += "; a node's certificate " + expiry.Phrase(e.Node, time.Now())
 	}
 	return text
 }
@@ -114,7 +114,7 @@ func (s *survey) askServer(ctx context.Context, saved *contexts.Context) error {
 	defer cancel()
 	reported, err := managedcmd.AskServer(ctx, s.env, saved)
 	if command.Unreachable(err) && s.report.Health == unreachable {
-		s.warn("the managed server does not respond either. It forwards the network's address, so the nodes may still run: start synod server, or ask its operator")
+		s.warn("the managed server does not respond either. The server forwards the network's address, so the nodes may still run: start synod server, or ask its operator")
 	}
 	if err != nil {
 		return fmt.Errorf("ask the managed server: %w", err)
@@ -150,7 +150,7 @@ type backups struct {
 
 func (b *backups) String() string {
 	if b.Last.IsZero() {
-		return "the server says that there is none; synod backup create makes one"
+		return "the server says that there is no backup; synod backup create makes one"
 	}
-	return "the server says that the last one is from " + b.Last.UTC().Format("2006-01-02 15:04 MST")
+	return "the server says that the last backup is from " + b.Last.UTC().Format("2006-01-02 15:04 MST")
 }

@@ -20,7 +20,7 @@ const (
 )
 
 const verdictLimits = "This counts hosts that switch off their node, and members that withhold their key. " +
-	"It cannot know whether two keys belong to one organisation."
+	"The command cannot know whether two keys belong to one organisation."
 
 // verdict says whether one party alone can stop a service now.
 type verdict struct {
@@ -92,7 +92,7 @@ func judgeHosts(view *seats.View) (answer, reason string) {
 	case spare < len(most):
 		return yes, count + ", and one key has the seats " + strings.Join(most, ", ") + "."
 	case spare < len(most)+seatless:
-		return unknown, count + ", and one host may also run those without a seat."
+		return unknown, count + ", and one host may also run the nodes without a seat."
 	}
 	return no, count + "."
 }
@@ -102,11 +102,11 @@ func judgeMembers(m margins.Margin, voting rules.Voting) (answer, reason string)
 	case voting != rules.Seats:
 		return unknown, "The constitution does not count votes with the shipped seats/resolve.js."
 	case m.Recovery() < 0:
-		return yes, "Too few members are active to recover it."
+		return yes, "Too few members are active to recover the service."
 	case m.Votes == 0:
-		return yes, fmt.Sprintf("Votes need %d of %s, so one can block each vote and each recovery.", m.Majority, command.Counted(m.Voters, "active member"))
+		return yes, fmt.Sprintf("Votes need %d of %s, so one member can block each vote and each recovery.", m.Majority, command.Counted(m.Voters, "active member"))
 	case m.Shares == 0:
-		return yes, "One member can block each recovery, which needs its share."
+		return yes, "One member can block each recovery by withholding a share."
 	}
 	return no, "Votes and recoveries can do without any one member."
 }

@@ -59,7 +59,7 @@ func TestVerdictNamesWhoCanStopTheService(t *testing.T) {
 		{&seats.View{}, safe, rules.Seats, unknown, "No primary"},
 		{viewOf("vvv"), safe, rules.Unknown, unknown, "resolve.js"},
 		{viewOf("vvn"), margins.Margin{Shares: 1}, rules.Seats, yes, "block each vote"},
-		{viewOf("vvv"), margins.Margin{Votes: 1}, rules.Seats, yes, "its share"},
+		{viewOf("vvv"), margins.Margin{Votes: 1}, rules.Seats, yes, "withholding a share"},
 		{viewOf("vvv"), margins.Margin{Votes: 1, Shares: -1}, rules.Seats, yes, "Too few members"},
 	} {
 		got := judge(c.view, c.members, c.voting)

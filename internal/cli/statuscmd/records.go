@@ -65,7 +65,7 @@ func (s *survey) checkRecords(ctx context.Context) error {
 		unproven, err := member.Follow(ctx)
 		s.report.You[i].isRecordBehind = unproven != nil
 		if err != nil {
-			s.warn("the record of %s was not updated: %s", who.Name, causeOf(err))
+			s.warn("the saved state of %s was not updated: %s", who.Name, causeOf(err))
 		}
 	}
 	return failures
@@ -76,7 +76,7 @@ func (s *survey) warnOfUnsigned() {
 	status := s.known.Signatures
 	isListed := slices.ContainsFunc(s.report.Waiting, func(t task) bool { return t.Kind == todo.KindMembers })
 	if status != nil && status.Unproven != nil && !isListed && s.known.Undone.InsteadOfSigning() == "" {
-		s.warn("your trust file does not follow the present members, because too few have signed them: %s", status.Remedy)
+		s.warn("your trust file does not accept the current list of members, because too few members have signed the list: %s", status.Remedy)
 	}
 }
 

@@ -20,27 +20,27 @@ import (
 	"synod/internal/member/ask"
 )
 
-const help = `Shows whether the service can commit writes, its nodes, when its certificates
-expire, its keepers, how many lost keys it survives, and who can read its data.
-It warns of users and token issuers whose credentials end within 30 days.
-If the context names a managed network, it adds the server's word on backups and
-reboots. Then it lists what a majority has passed since your last call, what
-waits for you, each with its command, and what it could not find out.
+const help = `Shows whether the service can commit writes, which nodes respond, when the
+certificates expire, which keepers run, how many member keys can be lost, and who
+can read the data. Then the command lists the proposals that have passed since
+your last call, your tasks with their commands, and what it could not find out.
 
-After an upgrade, and before it, it names the required steps that it can see.
-It also says if no node has the ledger's earlier entries. After a vote for
-retention, it says before which date deleted rows are on no node.
+Where they apply, the command also shows:
+  - users and token issuers whose credentials expire within 30 days
+  - a managed network's backups, and what happens after a reboot, as reported by
+    the server and not verified
+  - the steps that an upgrade requires, as far as the command can see them
+  - that no node has the ledger's earlier entries
+  - after a vote for retention, the date before which deleted rows are on no node
+  - the seats, whether one party alone can stop the service, and whether the
+    hosts can read the data
 
-For a service with seats, it also shows these, whether one party alone can stop
-the service, and whether the hosts can read its data.
-
-You are the members of the context, or those of --as. The command signs nothing,
-and needs no passphrase.
+The tasks are those of the context's members, or of the members in --as. The
+command signs nothing, and needs no passphrase.
 
 Exit code 0: the service is open, and a majority of its nodes has just confirmed
 the primary. 1: that is not so, or not known. 3: the service is not the one that
 you trust, as during a recovery. 5: no node responds.
-
 While writes wait for more nodes to vote, the health is degraded, and the exit
 code is 0, because these nodes can join.`
 
@@ -66,7 +66,7 @@ type survey struct {
 // New makes the command synod status.
 func New(env *command.Env) *cobra.Command {
 	c := &cobra.Command{
-		Use: "status", Short: "Show how the service is, and what waits for you", Long: help,
+		Use: "status", Short: "Show the service's health, and what waits for you", Long: help,
 		Example: "  synod status\n  synod status --context bank --json", Args: command.Args(cobra.NoArgs),
 	}
 	p := command.NewPrinter(env, c)

@@ -207,7 +207,7 @@ func (s *survey) readRecovery(ctx context.Context, node *client.Client) error {
 	keepers, _ := keeper.Status(ctx, node) // without their reports, people are asked
 	s.known.Recovery.ByKeepers = keepers != nil && keepers.Enough
 	if s.known.Recovery.ByKeepers && s.known.Recovery.Status != tables.ServiceOpen {
-		s.warn("the node says that enough keepers are recovering the service. If it stays closed, see synod keeper status")
+		s.warn("the node says that enough keepers are recovering the service. If the service stays closed, see synod keeper status")
 	}
 	s.report.Recovery, err = candidate.WaitsFor(ctx, node, r)
 	return err

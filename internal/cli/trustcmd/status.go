@@ -26,11 +26,11 @@ func newStatus(env *command.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "status",
 		Short: "Show what members have signed, and what is missing",
-		Long: `Lists the successions and sets of members that the service carries, with their
-signers. With a trust file as --policy, it also says whether the service's key
-and history follow from that file, and whether the file is outdated. If the file
-follows firmware, the same holds for the firmware in the join policy. It checks
-no evidence. Exit code 3: they do not follow.`,
+		Long: `Lists the successions and the lists of members that are signed in the service,
+with their signers. With a trust file as --policy, the command also says whether
+the file accepts the service's key and history, and whether the file is outdated.
+For a file written with --follow-firmware, it also checks the firmware in the join
+policy. It checks no evidence. Exit code 3: the file does not accept the service.`,
 		Example: "  synod trust status --policy trust.json",
 		Args:    command.Args(cobra.NoArgs),
 	}

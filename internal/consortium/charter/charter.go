@@ -137,7 +137,7 @@ func (c *Charter) SetCode(p *evidence.Policy) (err error) {
 	return err
 }
 
-var errNoCode = errors.New("the policy names no code: write one with synod attest policy or synod image measure")
+var errNoCode = errors.New("the policy lists no allowed code: write a policy with synod attest policy or synod image measure")
 
 // Reboot returns the choice in AfterReboot, or "" if it is invalid.
 func (c *Charter) Reboot() reboot.Choice {

@@ -44,7 +44,7 @@ func TestParseRefusesWhatItWouldNotCompare(t *testing.T) {
 		{`"people"`, `"later"`, "after_reboot"},
 		{`"constitution": "`, `"constitution": "00`, "SHA-256"},
 		{`"certificate"`, `"encryption_key": "key", "certificate"`, "encryption_key"},
-		{`"after_reboot"`, `"code": {"format": "synod attestation policy 1"}, "after_reboot"`, "names no code"},
+		{`"after_reboot"`, `"code": {"format": "synod attestation policy 1"}, "after_reboot"`, "lists no allowed code"},
 	} {
 		_, err := Parse([]byte(strings.Replace(string(file), c[0], c[1], 1)))
 		if err == nil || !strings.Contains(err.Error(), c[2]) {

@@ -87,7 +87,7 @@ func (c *check) proof() string {
 	if c.result.Hardware {
 		return ", as hardware proves"
 	}
-	return ", by its own word: that is proof only on hardware, with code that the charter names"
+	return ", as reported by the service: this can be verified only on hardware, with code that the charter lists"
 }
 
 // lenient reports whether the check may be part of a script from before charters, which has to keep working.

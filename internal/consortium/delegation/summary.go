@@ -134,7 +134,7 @@ func (in Input) describe(m govwire.Member, message []byte) (Keeper, string, erro
 func (in Input) stateOf(m govwire.Member, r *Report, at time.Time) (State, string) {
 	switch {
 	case m.Status != tables.MemberActive:
-		return Blocked, "its member is not active"
+		return Blocked, "the member is not active"
 	case r == nil || !r.isRecent(at, in.Now):
 		return Silent, ""
 	case r.State != Ready && r.State != Recovering:
@@ -180,9 +180,9 @@ const problemsMax = 5
 
 // String says in one line how many keepers are ready, and which are not.
 func (s *Summary) String() string {
-	text := fmt.Sprintf("keepers alive and current: %d of %d, and a recovery needs %d", s.Ready, len(s.Keepers), s.Needed)
+	text := fmt.Sprintf("keepers running and up to date: %d of %d, and a recovery needs %d", s.Ready, len(s.Keepers), s.Needed)
 	if s.Shares < s.SharesNeeded && s.Ready >= s.Needed {
-		text += fmt.Sprintf("; they hold only %d of the %d shares that it needs", s.Shares, s.SharesNeeded)
+		text += fmt.Sprintf("; they hold only %d of the %d shares that a recovery needs", s.Shares, s.SharesNeeded)
 	}
 	var problems []string
 	for _, k := range s.Keepers {

@@ -184,7 +184,7 @@ func TestReportWarnsOfEachTrapAndOfNothingElse(t *testing.T) {
 		"three members":           {stateOf("pppx", 2), nil, "survives 1 lost key for votes (2 of 3 needed) and 1 for recovery shares (2 of 3 needed)", 0, 0},
 		"second member":           {stateOf("px", 1), proposal{west}, "Add a third member", 2, 0},
 		"third member":            {stateOf("ppx", 1), proposal{west}, "Raise the recovery threshold to 2", 1, 2},
-		"third with threshold":    {stateOf("ppx", 1), proposal{west, setThreshold(2)}, "Until West has joined, it survives 0 lost keys", 0, 0},
+		"third with threshold":    {stateOf("ppx", 1), proposal{west, setThreshold(2)}, "Until West has joined, the network survives 0 lost keys", 0, 0},
 		"two admissions at once":  {stateOf("pppx", 1), nil, "each of the 3 holders", 1, 2},
 		"overtaken admission":     {stateOf("ppppx", 3), proposal{west, setThreshold(2)}, "lowers the recovery threshold from 3 to 2", 1, 0},
 		"threshold too early":     {stateOf("px", 1), proposal{west, setThreshold(2)}, "cannot be 2", 0, 0},

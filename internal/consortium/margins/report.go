@@ -64,7 +64,7 @@ func (s State) reportOn(c change) Report {
 		if c.count(waits) > 1 {
 			verb = "have"
 		}
-		r.Lines = append(r.Lines, fmt.Sprintf("Until %s %s joined, it %s", c.names(waits), verb, until))
+		r.Lines = append(r.Lines, fmt.Sprintf("Until %s %s joined, the network %s", c.names(waits), verb, until))
 	}
 	r.Lines = append(r.Lines, after.assumptions()...)
 	for _, w := range after.warnings() {

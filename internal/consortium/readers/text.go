@@ -215,8 +215,8 @@ func (a *Answer) basis() []string {
 	}
 	source := map[Source]string{
 		FromLedger: "This is read from the ledger's files" + upTo + ". Later transactions can open the same data to others.",
-		FromNode:   "This is the word of a node" + upTo + ". synod ledger verify --governance checks it in a copy of the ledger.",
-		FromServer: "This is the word of the operator's servers" + upTo + ". synod identity audit checks it with a fingerprint that you trust.",
+		FromNode:   "This is reported by a node" + upTo + ", and not verified. synod ledger verify --governance checks it in a copy of the ledger.",
+		FromServer: "This is reported by the operator's servers" + upTo + ", and not verified. synod identity audit checks it with a fingerprint that you trust.",
 	}
 	return []string{
 		source[a.Source],

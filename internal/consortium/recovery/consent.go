@@ -122,7 +122,7 @@ func (e *DoubtError) Error() string {
 		texts = append(texts, d.Text)
 	}
 	if !e.SeenAt.IsZero() {
-		texts = append(texts, "your state of the service is of "+e.SeenAt.UTC().Format(time.DateTime)+" UTC")
+		texts = append(texts, "you last saw the service at "+e.SeenAt.UTC().Format(time.DateTime)+" UTC")
 	}
 	return strings.Join(texts, "; ")
 }
@@ -184,7 +184,7 @@ func (v *Verdict) Accept(c Consent) (*Approval, error) {
 }
 
 // ErrUnvouched is the refusal of a recovery without a Proof.
-var ErrUnvouched = finding(Unvouched, "the recovering node is virtual, and no host that you know vouches for its key")
+var ErrUnvouched = finding(Unvouched, "the recovering node is virtual, and no host that you trust has signed its new key")
 
 // Previous returns the key of the ledger that the approved recovery has read.
 func (a *Approval) Previous() string { return a.recovery.Previous.ServiceKey }

@@ -134,7 +134,7 @@ func (m *moment) warnings(policy *evidence.Policy) []string {
 		warnings = append(warnings, tooOld)
 	}
 	if m.anchor != nil && m.anchor.Hardware && !policy.NamesCode() {
-		warnings = append(warnings, "the service runs on hardware, but the file names no code, so its users check no evidence: begin with a policy that names the code")
+		warnings = append(warnings, "the service runs on hardware, but the file lists no allowed code, so its users check no evidence: begin with a policy that lists the allowed code")
 	}
 	return warnings
 }

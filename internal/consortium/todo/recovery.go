@@ -44,7 +44,7 @@ func (in *Input) recoveryTasks() []Task {
 	case r.ByKeepers && r.Status != tables.ServiceOpen:
 		return nil
 	case step == recovery.StepVote && r.Longer != nil:
-		t.Text = fmt.Sprintf("The node says that a recovery waits for votes, but the seat %.32q offers a longer ledger. Check and approve that one", r.Longer.Seat)
+		t.Text = fmt.Sprintf("The node says that a recovery waits for votes, but the seat %.32q offers a longer ledger. Check and approve the recovery with the longer ledger", r.Longer.Seat)
 		t.URL = r.Longer.URL
 	case step == recovery.StepVote:
 		t.Text = "The node says that a recovery waits for votes. Check and approve it"
@@ -54,7 +54,7 @@ func (in *Input) recoveryTasks() []Task {
 		t.Members = in.those(func(m Member) bool { return r.Next(m.ID) == recovery.StepShare })
 		t.Text = "The node says that a recovery waits for your share"
 		if r.Longer != nil { // members have voted for this one, so to approve the other could open two services
-			t.Text += fmt.Sprintf(", but the seat %.32q offers a longer ledger. Compare the offers, and agree on one with the other members", r.Longer.Seat)
+			t.Text += fmt.Sprintf(", but the seat %.32q offers a longer ledger. Compare the ledgers, and agree on one with the other members", r.Longer.Seat)
 			t.Command = CompareOffers
 		}
 	case r.Status == tables.ServiceOpen && !r.Resumed && r.Unverified:

@@ -43,11 +43,11 @@ func (in *Input) signatures() []Task {
 	}
 	unsigned := unsignedMembers(s)
 	isKeyBack := in.Undone.InsteadOfSigning() != ""
-	text := "Sign the present members: too few have, so trust files do not follow"
+	text := "Sign the current list of members: too few members have signed the list, so trust files do not accept it"
 	add(Task{Kind: KindMembers, Text: text, Command: "trust sign"}, func(m Member) bool {
 		return !isKeyBack && in.isActive(m) && (m.IsRecordBehind || slices.Contains(unsigned, m.Key))
 	})
-	text = "Join on this machine too: it has not saved what a recovery needs for your key"
+	text = "Join on this machine too: this machine has not saved what a recovery needs for your key"
 	add(Task{Kind: KindRecord, Text: text, Command: "member activate"}, func(m Member) bool {
 		return in.isActive(m) && m.Records != nil && !hasRecord(m.Records, s)
 	})

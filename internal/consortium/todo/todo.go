@@ -180,7 +180,7 @@ func (in *Input) newRules() []Task {
 	if slices.ContainsFunc(in.Proposals, func(p Proposal) bool { return upgrade.IsProposedBy(p.Body) }) {
 		return nil
 	}
-	text := "Propose the new rules: the constitution has those of release " + upgrade.From
+	text := "Propose the new rules: the constitution still has the rules of release " + upgrade.From
 	return []Task{{Kind: KindRules, Members: in.those(in.isActive), Text: text, Command: "constitution upgrade"}}
 }
 
@@ -201,13 +201,13 @@ func (in *Input) keepers() []Task {
 		case k.State != delegation.Blocked:
 			continue
 		case k.Remedy == delegation.RemedySetup:
-			t.Text = blocked + "Stop it, and repeat its set-up with your present keys and all its flags"
+			t.Text = blocked + "Stop the keeper, and repeat its set-up with your current keys and all flags"
 			t.Command = "keeper setup --as MEMBER --dir DIR"
 		case k.Remedy == delegation.RemedyAccept || k.Remedy == "":
-			t.Text = blocked + "Its log names the step. If it has an alert, find the cause, and accept it on the keeper's machine"
+			t.Text = blocked + "The keeper's log says what to do. For an alert, find the cause, and then accept the alert on the keeper's machine"
 			t.Command = "keeper accept --dir DIR"
 		default:
-			t.Text = blocked + "Its log names the step, and so does a restart on its machine"
+			t.Text = blocked + "The keeper's log says what to do. A restart of the keeper prints that advice again"
 		}
 		tasks = append(tasks, t)
 	}

@@ -67,7 +67,7 @@ func (w *Watcher) callFor(n model.Network) notify.Notification {
 		State: notify.Began, Kind: notify.KindVote, At: time.Now().UTC(), Severity: model.SeverityWarning, Network: n.ID.Name,
 		Title: "Recovery: waiting for members' " + need,
 		// The command comes first, because a long text is cut.
-		Text: "The recovery needs people. Each member runs:\n" + waiting.Command + "\n\nNext step: " + waiting.Message + ".",
+		Text: "The members must approve the recovery. Each member runs:\n" + waiting.Command + "\n\nNext step: " + waiting.Message + ".",
 	}
 	if w.o.Portal != "" {
 		note.Link = w.o.Portal + "networks/" + n.ID.Name + "/recovery"

@@ -17,7 +17,7 @@ import (
 	"synod/receipt"
 )
 
-var errNotVouched = errors.New("the recovering node is virtual, so it waits for a host that its member has named to vouch for it (synod keeper vouch)")
+var errNotVouched = errors.New("the recovering node is virtual, so the keeper waits for a host that the member trusts to sign the new key (synod keeper vouch)")
 
 // check returns the approval of a candidate about which the review has no doubt.
 func (k *Keeper) check(ctx context.Context, n *node, state *monitor.State) (approved, error) {
@@ -48,7 +48,7 @@ func (k *Keeper) check(ctx context.Context, n *node, state *monitor.State) (appr
 	case errors.Is(err, recovery.ErrUnvouched):
 		return approved{}, errNotVouched
 	case err != nil:
-		return approved{}, refuse(delegation.RemedyApprove, "it refuses the recovery %s: %s", words.ShortID(n.key), firstReason(verdict))
+		return approved{}, refuse(delegation.RemedyApprove, "the keeper has found a problem, so it refuses the recovery %s: %s", words.ShortID(n.key), firstReason(verdict))
 	}
 	return approved{n, approval, n.offer.Ledger().Last, len(verdict.Changed) > 0}, nil
 }
@@ -100,7 +100,7 @@ func (k *Keeper) bans(state *monitor.State) (*recovery.Seen, error) {
 func (k *Keeper) checkVotes(ctx context.Context, c approved, state *monitor.State) error {
 	err := k.monitor.CheckVotes(ctx, c.client, state, c.offer.Path())
 	if errors.Is(err, monitor.ErrNoConsent) {
-		return refuse(delegation.RemedyApprove, "it does not sign the recovery, because %v", err)
+		return refuse(delegation.RemedyApprove, "the keeper does not sign the recovery, because %v", err)
 	}
 	return err
 }
@@ -112,7 +112,7 @@ func firstReason(v *recovery.Verdict) string {
 	}
 	first := v.Doubts[0]
 	if first.Kind == recovery.Tables || first.Kind == recovery.JoinPolicy {
-		return "these tables differ from those of the last proof: " + strings.Join(v.Changed, ", ")
+		return "these tables have changed since the keeper last verified the service: " + strings.Join(v.Changed, ", ")
 	}
 	return first.Text
 }
@@ -165,7 +165,7 @@ func checkHistory(ctx context.Context, cl *client.Client, known *receipt.SignedR
 	}
 	fork, err := state.CheckConsistency(ctx, cl, known, newest)
 	if fork != nil || newest.TxID.SeqNo < known.TxID.SeqNo {
-		return refuse(delegation.RemedyApprove, "the history of the recovered service does not extend its newest root, at %s", known.TxID)
+		return refuse(delegation.RemedyApprove, "the history of the recovered service does not extend the history that the keeper has verified, up to %s", known.TxID)
 	}
 	return err
 }

@@ -52,9 +52,9 @@ func (c *clock) checkAge(now time.Time, limit time.Duration) error {
 	at := c.proven.UTC().Format(time.RFC3339)
 	switch {
 	case age < -clockSlack:
-		return refuse(delegation.RemedyApprove, "its clock is before its last proof of the service, at %s, so the age of that proof is unknown", at)
+		return refuse(delegation.RemedyApprove, "the keeper last verified the service at %s, but its clock now shows an earlier time, so the length of the outage is unknown", at)
 	case age > limit:
-		return refuse(delegation.RemedyApprove, "its last proof of the service, at %s, is older than %s", at, limit)
+		return refuse(delegation.RemedyApprove, "the keeper last verified the service at %s, more than %s ago (--max-proof-age)", at, limit)
 	}
 	return nil
 }

@@ -99,7 +99,7 @@ func (k *Keeper) testHelper(ctx context.Context, cl *client.Client) error {
 	}
 	_, err := candidate.TryShare(ctx, cl, k.signer.ID(), k.encryptionKey)
 	if errors.Is(err, candidate.ErrUnusableShare) {
-		return refuse(delegation.RemedyHelper, "its key helper cannot decrypt the share of its member")
+		return refuse(delegation.RemedyHelper, "the key helper cannot decrypt the member's recovery share")
 	}
 	if err == nil {
 		k.helperTested = time.Now()

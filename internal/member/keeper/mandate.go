@@ -26,8 +26,8 @@ type mandate struct {
 }
 
 var (
-	errRevoked = &refusal{"the service refuses its key, which its member has revoked or replaced", delegation.RemedySetup}
-	errNoHost  = &refusal{"no host that its member has named is still a member, so nobody can vouch for a recovery", delegation.RemedySetup}
+	errRevoked = &refusal{"the service refuses the keeper's key, which the member has revoked or replaced", delegation.RemedySetup}
+	errNoHost  = &refusal{"no host that the keeper trusts is still a member, so nobody can sign the new key of a recovery", delegation.RemedySetup}
 )
 
 func (o Options) readMandate() (mandate, error) {

@@ -61,7 +61,7 @@ func (o Options) forgetOffers() error {
 	return err
 }
 
-var errOffers = &refusal{"it cannot read the offers that it has seen, in " + offersFile, delegation.RemedyDisk}
+var errOffers = &refusal{"the keeper cannot read its list of the hosts' ledgers, " + offersFile, delegation.RemedyDisk}
 
 // noteOffers adds the offers of this round to those on disk. It returns nil for a service without seats.
 func (k *Keeper) noteOffers(state *monitor.State, passed []approved) (*offers, error) {
@@ -151,7 +151,7 @@ func (all *offers) choose(out *Outcome, candidates []approved) ([]approved, erro
 		}
 	}
 	if len(able) == 0 {
-		return nil, hold(out, "it waits for the host of a seat to vouch for a recovery")
+		return nil, hold(out, "the keeper waits for the host of a seat to sign the new key of a recovery")
 	}
 	slices.SortStableFunc(able, all.preference)
 	best := able[0]
@@ -161,7 +161,7 @@ func (all *offers) choose(out *Outcome, candidates []approved) ([]approved, erro
 	}
 	for _, seat := range slices.Sorted(maps.Keys(all.Passed)) {
 		if all.Passed[seat].Compare(best.ledger) > 0 {
-			return nil, hold(out, fmt.Sprintf("it waits for the seat %s to offer its ledger again, which was longer and ended at %s", seat, all.Passed[seat].Last))
+			return nil, hold(out, fmt.Sprintf("the keeper waits for the seat %s to offer its ledger again, which was longer and ended at %s", seat, all.Passed[seat].Last))
 		}
 	}
 	awaited := all.awaited(best.ledger)
@@ -223,17 +223,17 @@ func (all *offers) explain(out *Outcome, failures error) error {
 	if failures != nil {
 		out.Poll.Warnings = append(out.Poll.Warnings, failures.Error())
 	}
-	return hold(out, "no offer passes its check, and it waits for those of the seats "+strings.Join(silent, ", "))
+	return hold(out, "no offered ledger passes the keeper's check, so the keeper waits for the ledgers of the seats "+strings.Join(silent, ", "))
 }
 
 func (all *offers) describe(awaited []string) string {
 	for i, seat := range awaited {
 		_, seen := all.Seen[seat]
 		if seen {
-			awaited[i] += " (whose longer ledger fails its check)"
+			awaited[i] += " (whose longer ledger fails the keeper's check)"
 		}
 	}
-	return "it waits for the offers of more seats: " + strings.Join(awaited, ", ")
+	return "the keeper waits for the ledgers of more seats: " + strings.Join(awaited, ", ")
 }
 
 // hold notes what the keeper waits for. Hosts may be gone for good, so an overdue outage calls the member.

@@ -49,7 +49,7 @@ func (k *Keeper) seen(state *monitor.State, candidate string) ([]*founding.Ancho
 			return nil, errors.Join(errRecords, err)
 		}
 		if slices.ContainsFunc(all.Candidates, func(c signing.Candidate) bool { return c.Key == candidate && c.Copy }) {
-			return nil, refuse(delegation.RemedyApprove, "by the member's record, the recovery %s is a copy", words.ShortID(candidate))
+			return nil, refuse(delegation.RemedyApprove, "the member has marked the recovery %s as a copy", words.ShortID(candidate))
 		}
 		isOfService := func(k signing.Key) bool {
 			return k.Fingerprint == followed || slices.Contains(state.Verified.Previous, k.Fingerprint)
@@ -97,7 +97,7 @@ func (k *Keeper) lastSigned() delegation.Succession {
 	return *k.signed
 }
 
-var errRecords = &refusal{"it cannot read a record or an anchor", delegation.RemedyDisk}
+var errRecords = &refusal{"the keeper cannot read its own saved state or the member's", delegation.RemedyDisk}
 
 // sign records the succession of an open service everywhere, and then signs it. It can be repeated.
 func (k *Keeper) sign(ctx context.Context, cl *client.Client, state *monitor.State) error {
@@ -123,8 +123,8 @@ func refusalToSign(err error) error {
 	case "", signing.ReasonAgain, signing.ReasonNotOpen, signing.ReasonNoProof:
 		return err
 	case signing.ReasonCopy: // that text has an address
-		return refuse(delegation.RemedyApprove, "it does not sign the recovery of a copy of the service")
+		return refuse(delegation.RemedyApprove, "the keeper does not sign the recovery of a copy of the service")
 	default:
-		return refuse(delegation.RemedyApprove, "it does not sign the recovery: %v", err)
+		return refuse(delegation.RemedyApprove, "the keeper does not sign the recovery: %v", err)
 	}
 }

@@ -51,14 +51,14 @@ func (k *Keeper) whileLost(ctx context.Context, out *Outcome) {
 // help takes the next step for the best candidate, and notes what the keeper waits for.
 func (k *Keeper) help(ctx context.Context, out *Outcome) error {
 	if k.hasQuorum() {
-		out.Reason = "enough nodes respond, but the service has not proven its history"
+		out.Reason = "enough nodes respond, but the keeper could not verify the service's history"
 		return k.options.forgetOffers() // it may commit more than they have
 	}
 	err := k.clock.checkAge(k.options.now(), k.settings.MaxProofAge)
 	if err != nil {
 		return err
 	}
-	out.Reason = "the service is lost, and it waits for a recovery to start"
+	out.Reason = "the service is down, and the keeper waits for a recovery to start"
 	candidates, refused := k.candidates(ctx, out)
 	seen, err := k.noteOffers(out.Poll.State, candidates)
 	if err != nil {
@@ -68,7 +68,7 @@ func (k *Keeper) help(ctx context.Context, out *Outcome) error {
 		return seen.explain(out, refused)
 	}
 	if !k.clock.hasWaited(k.options.now(), k.settings.Wait) {
-		out.Reason = fmt.Sprintf("it waits until the service has been lost for %s", k.settings.Wait)
+		out.Reason = fmt.Sprintf("the keeper waits until the service has been down for %s", k.settings.Wait)
 		return nil
 	}
 	if seen != nil {
@@ -85,7 +85,7 @@ func (k *Keeper) help(ctx context.Context, out *Outcome) error {
 			out.Reason = fmt.Sprintf("in the recovery %s, %s", words.ShortID(c.key), waitsFor)
 			return nil
 		}
-		out.Reason = "its last step in the recovery has failed, and it tries again"
+		out.Reason = "the last step in the recovery has failed, and the keeper tries again"
 		failures = errors.Join(failures, err)
 	}
 	return failures
@@ -164,15 +164,15 @@ func (k *Keeper) step(ctx context.Context, c approved, state *monitor.State) (wa
 	}
 	member := client.NewMember(c.client, k.signer)
 	next := candidate.ProgressOf(progress).Next(member.ID())
-	waitsFor = "it has sent any share that it holds, and waits for the service to open"
+	waitsFor = "the keeper has sent the member's share, if there is one, and waits for the service to open"
 	switch next {
 	case recovery.StepVote:
-		waitsFor = "it has voted to open the service, and waits for other votes"
+		waitsFor = "the keeper has voted to open the service, and waits for other votes"
 		err = candidate.VoteToOpen(ctx, c.client, member, c.approval, false)
 	case recovery.StepShare:
 		err = k.releaseShare(ctx, c, member)
 	case recovery.StepSign:
-		waitsFor = "it has signed the recovery, and waits for other signatures"
+		waitsFor = "the keeper has signed the recovery, and waits for other signatures"
 		err = checkHistory(ctx, c.client, state.Verified.Root)
 		if err == nil && c.changed {
 			err = k.checkVotes(ctx, c, state)
@@ -184,11 +184,11 @@ func (k *Keeper) step(ctx context.Context, c approved, state *monitor.State) (wa
 	}
 	switch {
 	case hasStatus(err, http.StatusForbidden) && next != recovery.StepSign:
-		return "the service takes no vote or share from it now", nil // usually, those of the others were enough
+		return "the service accepts no vote or share from the keeper now", nil // usually, those of the others were enough
 	case errors.Is(err, candidate.ErrRejected):
 		err = refuse(delegation.RemedyApprove, "%v", err)
 	case hasStatus(err, http.StatusUnauthorized):
-		err = refuse(delegation.RemedyApprove, "the recovering service refuses its key, which its member has revoked or replaced")
+		err = refuse(delegation.RemedyApprove, "the recovering service refuses the keeper's key, which the member has revoked or replaced")
 	}
 	return waitsFor, err
 }

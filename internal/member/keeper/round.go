@@ -95,7 +95,7 @@ func (out *Outcome) take(err error) {
 	}
 }
 
-var errDisk = &refusal{"it cannot save what it has seen", delegation.RemedyDisk}
+var errDisk = &refusal{"the keeper cannot save its state", delegation.RemedyDisk}
 
 // Open takes the directory of Setup, until Close.
 func Open(o Options) (*Keeper, error) {
@@ -194,7 +194,7 @@ func (k *Keeper) Round(ctx context.Context) (Outcome, error) {
 	out.take(k.rereadTrustFile(poll.State))
 	alerts := poll.Blocking()
 	if len(alerts) > 0 {
-		out.take(refuse(delegation.RemedyAccept, "it has an alert of the kind %s, which its member has not accepted", alerts[0].Kind))
+		out.take(refuse(delegation.RemedyAccept, "the keeper has raised an alert of the kind %s, which the member has not accepted", alerts[0].Kind))
 	}
 	if poll.Failure != nil {
 		k.whileLost(ctx, &out)

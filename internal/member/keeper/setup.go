@@ -125,9 +125,9 @@ func (s *setup) checkService(ctx context.Context) error {
 		return hint.Add(errors.New("the service is not open"), "set the keeper up once members have opened it")
 	case s.anchor.Hardware && !s.plan.Policy.NamesCode():
 		return hint.Add(errors.New("the service runs on hardware, so a keeper must know which code may get its share"),
-			"pass a trust file or a policy that names the code with --policy; see synod attest policy")
+			"pass a trust file or a policy that lists the allowed code with --policy; see synod attest policy")
 	case !s.anchor.Hardware && len(s.settings.Hosts) == 0 && !s.hasSeats:
-		return hint.Add(errors.New("the service runs on virtual nodes, which prove nothing, so a host must vouch for each recovery"),
+		return hint.Add(errors.New("the service runs on virtual nodes, which prove nothing, so a host must sign the new key of each recovery"),
 			"in a managed network, pass --host operator. Otherwise, pass the certificate of the member who starts the nodes, as in --host member0_cert.pem")
 	}
 	s.settings.Hardware, s.settings.JoinPolicy = s.anchor.Hardware, s.anchor.Tables.JoinPolicy
@@ -141,7 +141,7 @@ func (s *setup) checkMember(ctx context.Context) error {
 	}
 	for i, host := range s.settings.Hosts {
 		if !slices.ContainsFunc(members, func(m client.MemberInfo) bool { return identity.SameKey(m.Certificate, host) }) {
-			return hint.Add(fmt.Errorf("host %d is no member of the service, so it could vouch for no recovery", i+1), "pass a member's certificate with --host")
+			return hint.Add(fmt.Errorf("host %d is no member of the service, so that host cannot sign the new key of a recovery", i+1), "pass a member's certificate with --host")
 		}
 	}
 	name := words.ShortID(string(s.plan.ID))
@@ -175,7 +175,7 @@ func (s *setup) checkPolicy(ctx context.Context) error {
 	}
 	s.out.Trust, s.out.Warnings = file.Policy, file.Warnings
 	if s.hasSeats && len(s.settings.Hosts) > 0 {
-		s.out.Warnings = append(s.out.Warnings, "--host has no effect while the service has seats: the hosts of the seats vouch for a recovery")
+		s.out.Warnings = append(s.out.Warnings, "--host has no effect while the service has seats: the hosts of the seats sign the new key of a recovery")
 	}
 	text, err := file.Policy.Encode()
 	if err != nil {
@@ -349,7 +349,7 @@ func (s *setup) firstRound(ctx context.Context) error {
 	checked, polled := s.anchor.Tables, s.out.First.Poll.Baseline.Anchor.Tables
 	changed := polled.JoinPolicy != checked.JoinPolicy || polled.Constitution != checked.Constitution || polled.Application != checked.Application
 	if changed {
-		return hint.Add(errors.New("the keeper holds other code or another constitution than was compared with your policy"),
+		return hint.Add(errors.New("the keeper has seen other code or another constitution than the set-up compared with your policy"),
 			"repeat the set-up. If that fails again, pass a new --dir")
 	}
 	err = s.save(&s.settings)

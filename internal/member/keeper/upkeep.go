@@ -50,7 +50,7 @@ func (k *Keeper) keepUp(ctx context.Context, cl *client.Client, poll monitor.Out
 	result = errors.Join(result, err)
 	isOfAnotherKey := func(a *founding.Anchor) bool { return a.ServiceKey != anchor.ServiceKey }
 	if result == nil && slices.ContainsFunc(seen, isOfAnotherKey) {
-		result = refuse(delegation.RemedySign, "it or its member has signed the recovery of another service than the one that runs")
+		result = refuse(delegation.RemedySign, "the keeper or the member has signed a different recovery than that of the running service")
 	}
 	k.upkeep = upkeep{subject: subject, failed: result != nil}
 	return result
@@ -86,7 +86,7 @@ func (k *Keeper) moveOn(ctx context.Context, cl *client.Client, poll monitor.Out
 	reason := signing.ReasonOf(err)
 	contradicts := reason == signing.ReasonLoss || reason == signing.ReasonNoPrevious
 	if contradicts && other == "" {
-		return refuse(delegation.RemedyAccept, "the members have chosen another history than the one in its record")
+		return refuse(delegation.RemedyAccept, "the members have chosen another history than the one that the keeper has saved")
 	}
 	if err != nil && !contradicts {
 		return err
@@ -133,9 +133,9 @@ func checkEncryptionKey(ctx context.Context, cl *client.Client, id synod.MemberI
 	i := slices.IndexFunc(members, func(m client.MemberInfo) bool { return m.ID == id })
 	switch {
 	case i < 0:
-		return refuse(delegation.RemedySetup, "its member has left the service")
+		return refuse(delegation.RemedySetup, "the member has left the service")
 	case members[i].PublicEncryptionKey != "" && !isKeyOf(private, members[i].PublicEncryptionKey):
-		return refuse(delegation.RemedySetup, "it lacks the present encryption key of its member")
+		return refuse(delegation.RemedySetup, "the keeper lacks the member's current encryption key")
 	}
 	return nil
 }

@@ -51,7 +51,7 @@ func Open(cfg Config, dir Directory, unprovenAfter time.Duration) (*Monitor, err
 		return nil, err
 	}
 	if cfg.StateDir == "" {
-		return nil, hint.Add(errors.New("there is no home directory for the anchor"), "set XDG_STATE_HOME to the directory that your recovery commands use")
+		return nil, hint.Add(errors.New("there is no home directory for the saved state"), "set XDG_STATE_HOME to the directory that your recovery commands use")
 	}
 	if err := wholefile.MkdirAll(string(dir), 0o700); err != nil {
 		return nil, err

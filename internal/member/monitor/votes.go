@@ -77,7 +77,7 @@ func (now *observation) outvoted() []Alert {
 }
 
 // ErrNoConsent says that a change would raise an alert.
-var ErrNoConsent = errors.New("no vote explains a change since its last poll")
+var ErrNoConsent = errors.New("no vote explains a change since the last poll")
 
 // CheckVotes is for a recovered service that is open, before a keeper signs for it. Until then, no node shows the votes
 // that have passed between the last poll and the outage. keys has those between the known key and the client's.

@@ -28,7 +28,7 @@ type Offer struct {
 }
 
 // ErrNoOffer is the error for a node that has recovered nothing, or for which no seat's host has vouched.
-var ErrNoOffer = errors.New("no host of a seat has vouched for this node as a recovery")
+var ErrNoOffer = errors.New("no host of a seat has signed this node's key as that of a recovery")
 
 // OfferAt returns the offer of the node that cl leads to. The caller must know the seats from the lost service:
 // the node's own list would prove nothing.

@@ -29,7 +29,7 @@ func HostStatements(ctx context.Context, cl *client.Client, host *x509.Certifica
 	}
 	recoveries := sinceLastOpening(&answer)
 	if len(recoveries) == 0 {
-		return nil, errors.New("the node has not recovered a service, so there is nothing to vouch for: pass the --url of the recovering node")
+		return nil, errors.New("the node has not recovered a service, so there is no new key to sign: pass the --url of the recovering node")
 	}
 	var due [][]byte
 	for _, s := range recoveries {

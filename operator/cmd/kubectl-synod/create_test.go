@@ -60,7 +60,7 @@ func TestTheCharterComesFromTheManifestAlone(t *testing.T) {
 	if code != 0 || !strings.HasPrefix(out, "backup.managed.synod/first created\nnetwork.managed.synod/bank created\n") {
 		t.Fatalf("got exit code %d:\n%s%swant both resources", code, out, errs)
 	}
-	if !strings.Contains(out, "After a reboot: people (the default)") {
+	if !strings.Contains(out, "After a reboot: people (manual recovery, the default)") {
 		t.Errorf("got %s, want what the default means", out)
 	}
 	saved := testkit.Must(os.ReadFile("bank-charter.json"))

@@ -65,14 +65,14 @@ func (o *Observed) Reboot() *model.Reboot {
 		r.Message = "a person must restore a backup, because the nodes' disks keep nothing"
 	case o.Sealing.resumes():
 		r.Outcome = model.OutcomeSealedResume
-		r.Message = "the nodes resume from their sealed keys, with the same identity and without people"
+		r.Message = "the nodes resume from their sealed keys, with the same identity, and no member has to act"
 	case o.MissingOperator != nil:
 		r.Message += ", because this server's operator is no member"
 	case o.SignsByHand && (o.Members.Ready || !o.Members.HoldShares):
 		r.Message = "the recovery waits for a person, because the requests of this server's operator are signed by hand"
 	case o.Members.Ready:
 		r.Outcome = model.OutcomeKeepers
-		r.Message = "the members' keepers bring the service back, with a new identity and without people"
+		r.Message = "the members' keepers bring the service back, with a new identity, and no member has to act"
 	case !o.Members.HoldShares && !o.OpenRefused:
 		r.Outcome = model.OutcomeOperator
 		r.Message = "the server recovers the service alone, with a new identity, because its operator holds the only recovery share"

@@ -17,7 +17,7 @@ export function RebootChoice({ n, set }: Part) {
         options={choices.map(c => ({ value: c.value as AfterReboot, name: c.title }))}
       />
       <p className="prose" aria-live="polite">
-        {chosen?.means} <b>The price:</b> {chosen?.price}{' '}
+        {chosen?.means} <b>The drawback:</b> {chosen?.price}{' '}
         <a href="/portal/docs/operate/after-reboot" target="_blank" rel="noreferrer">
           Compare the choices
         </a>

@@ -21,8 +21,8 @@ test.each([
   [7, ['loss', 'tables', 'vote'], 'I accept the loss of 7 transactions'],
   [7, ['loss', 'machine'], 'are not banned, and may get my share. I also accept the loss of 7 transactions'],
   [0, ['vote', 'undecided_ban'], 'are not banned, and may get my share<'],
-  [7, ['fork'], 'I have settled these doubts with other members, and accept the loss of 7 transactions'],
-  [0, ['tables'], 'I have settled these doubts with other members<'],
+  [7, ['fork'], 'I have discussed these warnings with other members, and accept the loss of 7 transactions'],
+  [0, ['tables'], 'I have discussed these warnings with other members<'],
 ])('a loss of %d with the doubts %j has them all in one warning', (lost, kinds, answer) => {
   const shown = draw(lost, kinds)
   expect(shown.split('class="notice s-attention"').length - 1).toBe(answer ? 1 : 0)

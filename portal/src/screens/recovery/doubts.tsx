@@ -68,7 +68,7 @@ function wordsFor({ lost, machine, onlyLoss }: Question): string {
     return loss ? `${told}. I also ${loss}` : told
   }
   if (onlyLoss) return `I ${loss}`
-  return `I have settled these doubts with other members${loss && `, and ${loss}`}`
+  return `I have discussed these warnings with other members${loss && `, and ${loss}`}`
 }
 
 // Answer is the box with which a member accepts the doubts of one verdict.

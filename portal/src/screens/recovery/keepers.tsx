@@ -25,7 +25,7 @@ export function Keepers({ n, trust, old }: PageProps & { old: boolean }) {
     const status = statusOf(m)
     if (!m.keeper?.key) return ['stopped', 'No keeper']
     if (!status) return ['unknown', 'Not known']
-    return status.keeperReady ? ['healthy', 'Alive and current'] : ['attention', 'Not ready']
+    return status.keeperReady ? ['healthy', 'Running and up to date'] : ['attention', 'Not ready']
   }
   return (
     <Panel flush title="After a reboot" actions={<Button onPress={() => setSettingUp(true)}>Set up a keeper</Button>}>

@@ -84,7 +84,7 @@ async function approve({ approval, policy }: Story): Promise<string> {
   const reviewed = await review(await pinned(), approval.certificate, policy)
   if (!reviewed) return 'no recovery leads from the key that is pinned'
   if (reviewed.refusal) return reviewed.refusal.text
-  if (!reviewed.proof) return textOf(reviewed.doubts) || 'no host that you know vouches for it'
+  if (!reviewed.proof) return textOf(reviewed.doubts) || 'no host that you trust has signed its new key'
   await setApproval('bank', key.memberId, { ...reviewed, consent: {} })
   await carryOn('bank', approval.key)
   await signNothingMore('bank', key.memberId, approval.key) // so that the single step is the member's first
