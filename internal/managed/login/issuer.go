@@ -45,7 +45,7 @@ type metadata struct {
 	Issuer        string   `json:"issuer"`
 	Authorization string   `json:"authorization_endpoint"`
 	Device        string   `json:"device_authorization_endpoint"`
-	Token         string   `json:"token_endpoint"`
+	Exchange      string   `json:"token_endpoint"`
 	Revocation    string   `json:"revocation_endpoint"`
 	Scopes        []string `json:"scopes_supported"`
 	EntraCloud    string   `json:"cloud_instance_name"`
@@ -97,7 +97,7 @@ func Discover(ctx context.Context, server string, offer api.Login, authority []b
 	if err != nil {
 		return nil, err
 	}
-	s.TokenURL, s.RevocationURL = m.Token, m.Revocation
+	s.TokenURL, s.RevocationURL = m.Exchange, m.Revocation
 	i := &Issuer{unsigned: s, web: web, config: s.config()}
 	i.config.Endpoint.AuthURL, i.config.Endpoint.DeviceAuthURL = m.Authorization, m.Device
 	i.config.Scopes = scopesFor(offer.Scopes, m.Scopes)
@@ -133,13 +133,13 @@ func readMetadata(ctx context.Context, web *http.Client, issuer string) (*metada
 	defer resp.Body.Close()
 	m := &metadata{}
 	err = json.NewDecoder(io.LimitReader(resp.Body, metadataMax)).Decode(m)
-	if err != nil || resp.StatusCode != http.StatusOK || m.Token == "" {
+	if err != nil || resp.StatusCode != http.StatusOK || m.Exchange == "" {
 		return nil, fmt.Errorf("%s returns no metadata of an issuer (status %d): the server's operator must check oidc.issuer", r.URL, resp.StatusCode)
 	}
 	if m.Issuer != issuer {
 		return nil, fmt.Errorf("the metadata of the issuer %s names another issuer, %.200q: the server's operator must correct oidc.issuer", issuer, m.Issuer)
 	}
-	for _, address := range []string{m.Authorization, m.Device, m.Token, m.Revocation} {
+	for _, address := range []string{m.Authorization, m.Device, m.Exchange, m.Revocation} {
 		if address != "" && !isProtected(address, issuer) {
 			return nil, fmt.Errorf("the issuer %s names the endpoint %.200q, which is no HTTPS address", issuer, address)
 		}
