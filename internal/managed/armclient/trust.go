@@ -7,6 +7,7 @@ import (
 	"net"
 	"net/url"
 	"strings"
+	"unicode"
 
 	"synod/internal/net/transport"
 )
@@ -20,18 +21,16 @@ func TLS(authority []byte, alsoSystem bool) (*tls.Config, error) {
 	if authority == nil {
 		return config, nil
 	}
-	roots, found := transport.ServerRoots(authority)
+	config.RootCAs = x509.NewCertPool()
+	if alsoSystem {
+		system, err := x509.SystemCertPool()
+		if err == nil { // a container may have no CAs
+			config.RootCAs = system
+		}
+	}
+	found := transport.AddServerRoots(config.RootCAs, authority)
 	if !found {
 		return nil, errNotPEM
-	}
-	config.RootCAs = roots
-	if !alsoSystem {
-		return config, nil
-	}
-	system, err := x509.SystemCertPool()
-	if err == nil { // a container may have no CAs
-		system.AppendCertsFromPEM(authority)
-		config.RootCAs = system
 	}
 	return config, nil
 }
@@ -43,7 +42,15 @@ func Origin(address string) string {
 	if err != nil || u.Scheme != "https" || u.Host == "" {
 		return ""
 	}
-	return "https://" + strings.TrimSuffix(strings.ToLower(u.Host), ":443")
+	return "https://" + strings.TrimSuffix(strings.Map(lowerASCII, u.Host), ":443")
+}
+
+// lowerASCII leaves other letters as they are. Unicode's lower case of İ is i, but a name with İ is another host.
+func lowerASCII(r rune) rune {
+	if r > unicode.MaxASCII {
+		return r
+	}
+	return unicode.ToLower(r)
 }
 
 // IsLoopback reports whether an address names this machine as localhost, or by a loopback address.

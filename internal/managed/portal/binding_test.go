@@ -82,7 +82,7 @@ func TestSignInIsBoundToItsServer(t *testing.T) {
 
 // TestBehindAProxyASignInIsBoundToItsAddress: a command sees the proxy's key, and signs the proxy's address.
 func TestBehindAProxyASignInIsBoundToItsAddress(t *testing.T) {
-	const public, proxyKey = "https://managed.example", ".key-of-the-proxy"
+	const public, proxyKey = "https://bigbank.example", ".key-of-the-proxy"
 	direct := newService(t, nil)
 	config := direct.config
 	config.ProxyOrigin = public
@@ -109,9 +109,9 @@ func TestBehindAProxyASignInIsBoundToItsAddress(t *testing.T) {
 	proof := key.prove(t, public, proxied.challenge()+proxyKey)
 	send(http.StatusOK, proxied, proof)
 	send(http.StatusUnauthorized, proxied, proof) // once
-	send(http.StatusOK, proxied, key.prove(t, "https://Managed.example:443", proxied.challenge()+proxyKey))
+	send(http.StatusOK, proxied, key.prove(t, "https://BigBank.example:443", proxied.challenge()+proxyKey))
 	// The address in the header Host, which is proxied.url, counts no more than any other.
-	for _, other := range []string{"https://hostile.example", public + ":8443", public + ".hostile.example", "http://managed.example", proxied.url, ""} {
+	for _, other := range []string{"https://hostile.example", public + ":8443", public + ".hostile.example", "http://bigbank.example", "https://b\u0130gbank.example", proxied.url, ""} {
 		send(http.StatusForbidden, proxied, key.prove(t, other, proxied.challenge()+proxyKey))
 	}
 	for _, origin := range []string{public, direct.url, ""} {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/tls"
 	"crypto/x509"
+	"encoding/pem"
 	"errors"
 	"net"
 	"net/http"
@@ -32,15 +33,16 @@ func ServiceRoots(service *x509.Certificate) *x509.CertPool {
 	return roots
 }
 
-// ServerRoots returns the roots for a managed service, and whether the PEM text has any. An expired copy of the
+// AddServerRoots adds the roots for a managed service, and reports whether the PEM text has any. An expired copy of the
 // server's own CA certificate will do. Other CAs keep their end, because nobody may guard their keys after it.
-func ServerRoots(text []byte) (*x509.CertPool, bool) {
-	roots := x509.NewCertPool()
-	first, err := identity.ParseCertPEM(text)
-	if err == nil && strings.HasPrefix(first.Subject.CommonName, ServerAuthorityName) {
-		roots.AddCert(withoutDates(first)) // the pool then skips the same certificate in the text
+func AddServerRoots(roots *x509.CertPool, text []byte) bool {
+	for block, rest := pem.Decode(text); block != nil; block, rest = pem.Decode(rest) {
+		cert, err := identity.ParseCertPEM(pem.EncodeToMemory(block))
+		if err == nil && strings.HasPrefix(cert.Subject.CommonName, ServerAuthorityName) {
+			roots.AddCert(withoutDates(cert)) // the pool then skips the same certificate in the text
+		}
 	}
-	return roots, roots.AppendCertsFromPEM(text)
+	return roots.AppendCertsFromPEM(text)
 }
 
 // Pinned returns the TLS configuration of a client that accepts only nodes of a service. It checks the node's

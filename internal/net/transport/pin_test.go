@@ -112,7 +112,8 @@ func TestExpiredCopyStandsForItsKey(t *testing.T) {
 	service := certify("service", nil, true, nil)
 	node, saved := certify("node", nil, false, service), service.expired(service)
 	asServer := func(ca *holder) *tls.Config {
-		roots, _ := ServerRoots([]byte(identity.CertPEM(ca.expired(ca).cert.Raw)))
+		roots := x509.NewCertPool()
+		AddServerRoots(roots, []byte(identity.CertPEM(ca.expired(ca).cert.Raw)))
 		return &tls.Config{RootCAs: roots, MinVersion: tls.VersionTLS12}
 	}
 	own := certify(ServerAuthorityName+" on host", nil, true, nil)

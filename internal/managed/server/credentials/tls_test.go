@@ -98,7 +98,8 @@ func TestServerRunsForTwentyYears(t *testing.T) {
 
 	authority := testkit.Must(OpenAuthority(dir, c.now))
 	config := testkit.Must(ServerTLS{Authority: authority, Hosts: []string{"server"}, Now: c.now}.Config())
-	byKey, _ := transport.ServerRoots(saved)
+	byKey := x509.NewCertPool()
+	transport.AddServerRoots(byKey, saved)
 	for year := range 20 {
 		c.move(365 * 24 * time.Hour)
 		testkit.NoError(t, authority.Renew())
@@ -141,7 +142,8 @@ func TestServerIsTrustedOnceItsClockIsCorrected(t *testing.T) {
 		c := &clock{time.Now().Add(wrong)}
 		authority := testkit.Must(OpenAuthority(t.TempDir(), c.now))
 		config := testkit.Must(ServerTLS{Authority: authority, Hosts: []string{"server"}, Now: c.now}.Config())
-		byKey, _ := transport.ServerRoots(testkit.Must(os.ReadFile(authority.file)))
+		byKey := x509.NewCertPool()
+		transport.AddServerRoots(byKey, testkit.Must(os.ReadFile(authority.file)))
 		c.move(-wrong)
 		testkit.NoError(t, authority.Renew())
 		present := x509.NewCertPool()
