@@ -142,6 +142,14 @@ func (n *control) trustByDefault(cfg *armclient.Config, localToken string) error
 	return nil
 }
 
+// needsData reports whether a connection may take its address, its CA or its token from the data directory.
+func (n *control) needsData() bool {
+	authority, _ := n.namedCA() //nolint:errcheck // connect reports it
+	_, notSignedIn := login.Open(n.env.State()).Read(n.address())
+	hasToken := n.env.Getenv("SYNOD_TOKEN") != "" || n.tokenFile != "" || notSignedIn == nil
+	return n.url == "" || authority == nil || !hasToken
+}
+
 func unreadCA(err error) error {
 	return hint.Add(fmt.Errorf("read the server's CA certificate: %w", err),
 		"name a server on another machine with --server, and its CA with --server-ca unless this machine trusts that CA. "+

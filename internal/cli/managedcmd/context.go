@@ -80,8 +80,7 @@ func (n *control) managed(id string) *contexts.Managed {
 	subscription, _, _ := strings.Cut(strings.TrimPrefix(id, "/subscriptions/"), "/")
 	m := &contexts.Managed{Network: path.Base(id), Group: groupOf(id), Subscription: subscription, Server: n.url, ServerCA: n.ca, TokenFile: n.tokenFile}
 	// A directory that was not needed may be that of another server, whose token later commands would send to this one.
-	needsData := n.url == "" || n.ca == "" || (n.tokenFile == "" && n.env.Getenv("SYNOD_TOKEN") == "")
-	if needsData && fileExists(n.data) {
+	if n.needsData() && fileExists(n.data) {
 		m.Data = n.data
 	}
 	return m

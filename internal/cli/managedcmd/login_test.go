@@ -264,6 +264,7 @@ func TestAnotherServerGetsNoTokenOfASignIn(t *testing.T) {
 		"names the issuer":          {Issuer: "https://login.company.example@other.example", ClientID: "cli"},
 		"invalid client ID":         {Issuer: c.issuer.URL, ClientID: "cli\nissuer  https://login.company.example"},
 		"a sign-in does not need":   {Issuer: c.issuer.URL, ClientID: "cli", Scopes: []string{"audience:server:client_id:payroll"}},
+		"too many to show":          {Issuer: c.issuer.URL, ClientID: "cli", Scopes: append(slices.Repeat([]string{"profile"}, 200), "payroll")},
 		"asks for the scope":        {Issuer: c.issuer.URL, ClientID: "cli", Scopes: []string{"email audience:server:client_id:payroll"}},
 	} {
 		other := newOtherServer(t, offer)
@@ -283,5 +284,18 @@ func TestTheServersOwnCACannotPoseAsTheIssuer(t *testing.T) {
 	_, err := login.Discover(t.Context(), "https://synod.example", api.Login{Issuer: forged.URL, ClientID: "cli"}, ca)
 	if !errors.As(err, new(*tls.CertificateVerificationError)) {
 		t.Errorf("got %v, want the certificate refused", err)
+	}
+}
+
+// A directory in a context comes with its token, which commands would send to the context's server after synod logout.
+func TestContextOfASignInNamesNoDirectoryOfAnotherServer(t *testing.T) {
+	c := newCompany(t)
+	ann := c.employee(t)
+	ann.succeeds("login", "")
+	for _, ca := range []string{c.ca, ""} { // the sign-in has the CA too
+		n := &control{env: ann.env(), data: t.TempDir(), url: c.info.URL, ca: ca}
+		if got := n.managed("/subscriptions/s/resourceGroups/g/providers/p/t/bank").Data; got != "" {
+			t.Errorf("with --server-ca %q, the context names %s", ca, got)
+		}
 	}
 }

@@ -29,6 +29,8 @@ const (
 	issuerTimeout = 30 * time.Second
 	// metadataMax bounds an issuer's metadata, in bytes.
 	metadataMax = 1 << 20
+	// scopesMax bounds the scopes that a server may ask for. A person must be able to read them all.
+	scopesMax = 20
 	// scopeOffline asks for a refresh token.
 	scopeOffline = "offline_access"
 )
@@ -61,6 +63,9 @@ func CheckOffer(offer api.Login) error {
 	}
 	if !word.MatchString(offer.ClientID) {
 		return fmt.Errorf("the server names the invalid client ID %.200q", offer.ClientID)
+	}
+	if len(offer.Scopes) > scopesMax {
+		return fmt.Errorf("the server asks for %d scopes, which are too many to show: its operator must correct oidc.scopes", len(offer.Scopes))
 	}
 	for _, scope := range offer.Scopes {
 		// With a scope audience:server:client_id:NAME, Dex issues the ID token for another application.
