@@ -1,7 +1,6 @@
 package auth
 
 import (
-	"cmp"
 	"crypto"
 	"crypto/ecdsa"
 	"crypto/ed25519"
@@ -17,7 +16,8 @@ import (
 // too much time.
 const rsaBitsMax = 16384
 
-// DefaultRSA is the algorithm of an RSA key whose row names none. CCF and Synod up to 0.5.0 know no other.
+// DefaultRSA is the algorithm that each RSA key verifies, whatever its row names. CCF and Synod up to 0.5.0 know no other
+// and ignore a key's alg, so an issuer that mislabels its key would lock its users out at an upgrade.
 const DefaultRSA = "RS256"
 
 type scheme int
@@ -55,7 +55,7 @@ func IsRSA(alg string) bool {
 
 // mayVerify reports whether the row of a key allows an algorithm. Only an RSA key fits more than one.
 func mayVerify(key tables.JWTKey, alg string) bool {
-	return !IsRSA(alg) || key.Alg == tables.AnyAlg || cmp.Or(key.Alg, DefaultRSA) == alg
+	return !IsRSA(alg) || alg == DefaultRSA || key.Alg == alg || key.Alg == tables.AnyAlg
 }
 
 // verify checks the signature. The algorithm must match the type of the key, so that a token cannot choose it.

@@ -1,7 +1,6 @@
 package auth_test
 
 import (
-	"cmp"
 	"encoding/json"
 	"os"
 	"strings"
@@ -35,7 +34,7 @@ func TestTokenNeedsAKeyForItsAlgorithm(t *testing.T) {
 			}
 			check(token, signer.Key, tables.AnyAlg, true)
 			for _, allowed := range []string{"", "RS384", "RS512", "PS256", "PS384", "PS512"} {
-				check(token, signer.Key, allowed, alg == "EdDSA" || alg == cmp.Or(allowed, "RS256"))
+				check(token, signer.Key, allowed, alg == "EdDSA" || alg == "RS256" || alg == allowed) // 0.5.0 accepted RS256 with any RSA key
 			}
 			check(token, signers[1-i].Key, tables.AnyAlg, false)
 			parts := strings.Split(token, ".")

@@ -78,7 +78,7 @@ func (i *JWTIssuer) UnmarshalJSON(b []byte) error {
 
 // JWTKey is one element of a row of JWTSigningKeys.
 type JWTKey struct {
-	// only Synod: the one algorithm of an RSA key, or "any". Without it, an RSA key verifies only RS256
+	// only Synod: the algorithm that an RSA key verifies besides RS256, or "any"
 	Alg        string `json:"alg,omitempty"`
 	Constraint string `json:"constraint,omitempty"` // issuer that tokens with this key must name
 	Issuer     string `json:"issuer"`
