@@ -48,6 +48,13 @@ type webKey struct {
 // keySet has an issuer's keys by key ID.
 type keySet map[string]tables.JWTKey
 
+// add keeps the first key of a kid that occurs several times.
+func (s keySet) add(kid string, key tables.JWTKey) {
+	if _, twice := s[kid]; !twice {
+		s[kid] = key
+	}
+}
+
 // RefreshSigningKeys replaces the keys of an issuer with those of jwks, a JSON web key set
 // that a node has fetched. It fails if auto_refresh is off for the issuer. constraint is the
 // issuer in the provider's metadata, or "" (CCF: src/node/rpc/node_frontend.h,
@@ -153,6 +160,7 @@ func readKeySet(issuer string, jwks json.RawMessage, read func(*webKey) (tables.
 		return nil, nil, fmt.Errorf("JWKS of issuer %s has no keys", issuer)
 	}
 	keys := keySet{}
+	edKeys := keySet{} // earlier releases ignore these, and use another key that has the same kid
 	var unused []error
 	for _, raw := range set.Keys {
 		var k webKey
@@ -166,11 +174,14 @@ func readKeySet(issuer string, jwks json.RawMessage, read func(*webKey) (tables.
 			unused = append(unused, leave.error)
 		case err != nil:
 			return nil, nil, err
+		case k.isEd25519():
+			edKeys.add(k.KID, key)
 		default:
-			if _, twice := keys[k.KID]; !twice { // if a kid occurs several times, the first key counts
-				keys[k.KID] = key
-			}
+			keys.add(k.KID, key)
 		}
+	}
+	for kid, key := range edKeys {
+		keys.add(kid, key)
 	}
 	if len(keys) == 0 {
 		return nil, unused, fmt.Errorf("JWKS of issuer %s has no keys that verify tokens: %w", issuer, unused[0])
@@ -324,7 +335,7 @@ func (k *webKey) publicKey() ([]byte, error) {
 		return k.rsaKey()
 	case k.X != "" && k.Y != "" && k.Crv != "":
 		return k.ecKey()
-	case k.KTY == "OKP" && k.Crv == "Ed25519" && !k.ignoresEd25519:
+	case k.isEd25519():
 		x, err := base64URL(k.X)
 		if err != nil || len(x) != ed25519.PublicKeySize {
 			return nil, fmt.Errorf("x must have %d bytes in base64url", ed25519.PublicKeySize)
@@ -344,6 +355,8 @@ func (k *webKey) publicKey() ([]byte, error) {
 		return nil, errors.New("it has neither an RSA, EC or Ed25519 public key nor x5c")
 	}
 }
+
+func (k *webKey) isEd25519() bool { return k.KTY == "OKP" && k.Crv == "Ed25519" && !k.ignoresEd25519 }
 
 func (k *webKey) rsaKey() ([]byte, error) {
 	n, err := base64URL(k.N)

@@ -104,6 +104,7 @@ func TestSigningKeysAreStoredPerIssuer(t *testing.T) {
 // A set may hold keys that are not known here (RFC 7517 §5).
 var (
 	okp    = `{"kty":"OKP","crv":"X25519","kid":"1","x":"11qYAYKxCrfVS_7TyWQHOg7hcvPapiMlrwIaaPcHURo"}`
+	ed     = strings.Replace(okp, "X25519", "Ed25519", 1)
 	future = `{"kty":"ML-DSA","pub":"AQ","n":5}`
 )
 
@@ -292,7 +293,6 @@ func TestRefreshSigningKeys(t *testing.T) {
 }
 
 func TestRowOfAKeyHasItsAlgorithm(t *testing.T) {
-	ed := strings.Replace(okp, "X25519", "Ed25519", 1)
 	for _, c := range []struct{ key, voted, fetched string }{
 		{rsaJWK("1", `,"alg":"RS256"`), "", ""},
 		{rsaJWK("1", `,"alg":"PS256"`), "PS256", "PS256"},
@@ -313,5 +313,21 @@ func TestRowOfAKeyHasItsAlgorithm(t *testing.T) {
 		check("voted", setSigningKeys(t.Context(), tx, "https://a", jwks(c.key)), c.voted)
 		check("fetched", RefreshSigningKeys(tx, "https://a", "", jwks(c.key)), c.fetched)
 		tx.Release()
+	}
+}
+
+// Keys of different types may share a kid (RFC 7517 §4.5). Release 0.5.0 ignored Ed25519, and verified tokens with the other key.
+func TestEd25519KeyDisplacesNoKeyWithItsID(t *testing.T) {
+	const issuer = "https://a"
+	other := rsaJWK("1", "")
+	want, _, err := fetchedKeys(issuer, "", jwks(other))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, set := range []json.RawMessage{jwks(ed, other), jwks(other, ed), jwks(ed, other, `{"kid":"1",`+point+`}`)} {
+		got, _, err := fetchedKeys(issuer, "", set)
+		if err != nil || !cmp.Equal(got, want) {
+			t.Errorf("%s: got %v, %v, want the RSA key", set, got, err)
+		}
 	}
 }
