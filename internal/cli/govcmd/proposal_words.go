@@ -1,6 +1,7 @@
 package govcmd
 
 import (
+	"bytes"
 	"encoding/json"
 	"fmt"
 	"maps"
@@ -21,7 +22,7 @@ func (r *review) actionInWords(action any, raw json.RawMessage) string {
 	args, hasArgs := fields["args"].(map[string]any)
 	usual := named && (len(fields) == 1 || (len(fields) == 2 && hasArgs))
 	if !usual {
-		return "not a name with arguments\n" + valueLines("action", cut(action))
+		return "not a name with arguments\n" + valueLines("  action", cut(action))
 	}
 	var out strings.Builder
 	sentence := r.described.Title(fmt.Appendf(nil, `{"actions":[%s]}`, raw), r.names)
@@ -33,7 +34,7 @@ func (r *review) actionInWords(action any, raw json.RawMessage) string {
 			fmt.Fprintf(&out, "  bundle: %s, and the endpoints. synod proposal diff compares them with the present ones\n", command.Counted(len(modules), "module"))
 			continue
 		}
-		out.WriteString(valueLines(fieldName(key), cut(args[key])))
+		out.WriteString(valueLines("  "+fieldName(key), cut(args[key])))
 	}
 	return out.String()
 }
@@ -52,13 +53,13 @@ func valueLines(path string, value any) string {
 			out.WriteString(valueLines(fmt.Sprintf("%s[%d]", path, i), element))
 		}
 	case string:
-		return fmt.Sprintf("  %s: %q\n", path, v)
+		return fmt.Sprintf("%s: %q\n", path, v)
 	}
 	if out.Len() > 0 {
 		return out.String()
 	}
 	text, _ := json.Marshal(value) // it was JSON before
-	return fmt.Sprintf("  %s: %s\n", path, text)
+	return fmt.Sprintf("%s: %s\n", path, text)
 }
 
 var plainName = regexp.MustCompile(`^\w+$`)
@@ -79,7 +80,7 @@ func endpointInWords(c propdiff.Change) propdiff.Change {
 		for _, name := range slices.Sorted(maps.Keys(properties)) {
 			text = fmt.Appendf(text, "%s: %s\n", name, properties[name])
 		}
-		return text
+		return append(text, extensionLines(value)...)
 	}
 	before, after := lines(c.Old), lines(c.New)
 	if slices.Equal(before, after) || (before == nil) != (c.Old == nil) || (after == nil) != (c.New == nil) {
@@ -87,4 +88,21 @@ func endpointInWords(c propdiff.Change) propdiff.Change {
 	}
 	c.Old, c.New = before, after
 	return c
+}
+
+// extensionLines has the extensions in the description of an endpoint. The rest of a description is only for readers, and
+// so is shown as a digest. But nodes act on extensions: x-synod-cors, for one, says which web pages may call.
+func extensionLines(endpoint []byte) string {
+	var row map[string]any
+	in := json.NewDecoder(bytes.NewReader(endpoint))
+	in.UseNumber()
+	_ = in.Decode(&row) // propdiff.Fields shows a row that is no object
+	description, _ := row["openapi"].(map[string]any)
+	var out strings.Builder
+	for _, name := range slices.Sorted(maps.Keys(description)) {
+		if strings.HasPrefix(strings.ToLower(name), "x-") { // a decoder may ignore the case
+			out.WriteString(valueLines(fieldName(name), description[name]))
+		}
+	}
+	return out.String()
 }

@@ -39,3 +39,18 @@ func TestVoterReadsAnEndpointInWords(t *testing.T) {
 		t.Errorf("got\n%s", got)
 	}
 }
+
+// Nodes act on these parts of an endpoint's description, so its digest is not enough.
+func TestVoterReadsTheExtensionsOfAnEndpoint(t *testing.T) {
+	change := propdiff.Change{
+		Table: tables.Endpoints, Key: "GET /a",
+		Old: []byte(`{"openapi":{"summary":"a","x-synod-cors":{"origins":["https://bank.example"]}}}`),
+		New: []byte(`{"openapi":{"summary":"a","x-synod-cors":{"origins":["*"]},"X-Synod-Feed":true}}`),
+	}
+	got := previewText(forVoters(&propdiff.Preview{Changes: []propdiff.Change{change}}), false, "")
+	for _, want := range []string{`-"x-synod-cors".origins[0]: "https://bank.example"`, `+"x-synod-cors".origins[0]: "*"`, `+"X-Synod-Feed": true`} {
+		if !strings.Contains(got, want) {
+			t.Errorf("got\n%swant %s", got, want)
+		}
+	}
+}
