@@ -127,19 +127,19 @@ func headerAdvice(line int) string {
 // entry for good. If only a later row raises a doubt, that gets a warning, because the first may be written already.
 func (t *table) checkHeader(r *Record, row []byte) error {
 	t.rows++
-	belowTitle := t.rows <= titleRowsMax && t.hasOtherSeparator(row)
-	belowTitle = belowTitle && (t.rows == 1 || r.Fault == nil) // a bad row stays one that can be set aside
-	if belowTitle && (t.rows == 1 || !t.literal) {
+	if t.rows == 1 && t.hasOtherSeparator(row) {
 		return &FormatError{fmt.Errorf("it has several columns, but the header has one: %s. "+
 			"If the table has one column, begin the file with the line sep=,", headerAdvice(r.Line))}
 	}
-	r.OnlyLiteral = r.OnlyLiteral || belowTitle
 	if t.rows <= titleRowsMax && r.Fault != nil && len(row) <= rowMax && countCells(row, t.cellQuoting()) > len(t.keys) {
 		r.Fault = fmt.Errorf("%w: %s", r.Fault, headerAdvice(r.Line))
 	}
-	if t.rows > 1 && r.Fault == nil && t.hasOtherSeparator(row) {
+	if r.Fault == nil && t.hasOtherSeparator(row) {
 		t.guessed = false // one warning is enough
 		r.Warning = fmt.Sprintf("line %d has a semicolon or a tab, but the header has one column, as a title has. Each row is taken for one cell", r.Line)
+		if t.rows <= titleRowsMax {
+			r.Warning += "; " + headerAdvice(r.Line)
+		}
 	}
 	if t.rows > 2 {
 		return nil
