@@ -77,6 +77,8 @@ type sourceSearch struct {
 	found   func(uint64) // gets the size of each source that they name
 	sources map[wire.Source]string
 	longest uint64
+	badMax  int // see givesUp; 0 for no limit
+	bad     int
 }
 
 func (s *sourceSearch) add(source knownFile) {
@@ -107,6 +109,15 @@ func (s *sourceSearch) lookUp(ctx context.Context, e wire.Entry, after wire.Sour
 // isOver reports whether no source can have more of the input.
 func (s *sourceSearch) isOver(at wire.Source) bool { return at.Sequence >= max(s.longest, s.names) }
 
+// givesUp counts a record that is bad, and reports whether the search ends. An earlier release may be unable to read any
+// row of a pipe, such as 1, "x". The search would then hold back all rows until the pipe ends.
+func (s *sourceSearch) givesUp(bad logfile.Record, at wire.Source) bool {
+	if at.Sequence == 0 && bad.OnlyLiteral {
+		s.bad++
+	}
+	return s.badMax > 0 && s.bad >= s.badMax
+}
+
 // findFormerPart reads records as release 0.4.0 did, as far as a source may have them. Faults of the input are left to the import.
 func (s sourceSearch) findFormerPart(ctx context.Context, o *ImportOptions, records iter.Seq2[logfile.Record, error]) (formerPart, error) {
 	var at formerPart
@@ -121,6 +132,9 @@ func (s sourceSearch) findFormerPart(ctx context.Context, o *ImportOptions, reco
 			at.bad = LineError{record.Line, record.Fault}
 		}
 		e, ok := o.formerEntry(record)
+		if !ok && s.givesUp(record, at.end) {
+			break
+		}
 		if !ok {
 			continue
 		}
@@ -156,6 +170,9 @@ func (s sourceSearch) beganLiterally(ctx context.Context, o *ImportOptions, reco
 			break
 		}
 		e, err := o.entry(record)
+		if err != nil && s.givesUp(record, at) {
+			break
+		}
 		if err != nil {
 			continue
 		}
@@ -216,23 +233,6 @@ func (l *Ledger) optionsForFile(ctx context.Context, file ImportFile, o ImportOp
 	})
 }
 
-// ifFirstIsGood ends records at once if the first one is bad, and no release can have imported a later one. The search
-// would otherwise hold back a pipe whose rows only this release can read.
-func (o *ImportOptions) ifFirstIsGood(all iter.Seq2[logfile.Record, error]) iter.Seq2[logfile.Record, error] {
-	return func(yield func(logfile.Record, error) bool) {
-		first := true
-		for record, err := range all {
-			if !yield(record, err) {
-				return
-			}
-			if first && record.OnlyLiteral && record.Fault != nil && record.Former == nil && o.Rejects == nil {
-				return
-			}
-			first = false
-		}
-	}
-}
-
 // formerPatience is how long a pipe may take to repeat an earlier import, before the user is told why nothing is written.
 const formerPatience = 2 * time.Second
 
@@ -262,14 +262,17 @@ func (l *Ledger) optionsForPipe(ctx context.Context, name string, pipe io.Reader
 	}
 	copied := &copyingReader{from: pipe, to: kept}
 	read := func(o *ImportOptions) iter.Seq2[logfile.Record, error] {
-		return o.ifFirstIsGood(o.records(io.MultiReader(io.NewSectionReader(kept, 0, copied.size), copied)))
+		return o.records(io.MultiReader(io.NewSectionReader(kept, 0, copied.size), copied))
 	}
 	var own *ImportOptions
 	sizes, done := make(chan uint64, 2), make(chan error, 1)
 	// Goroutine: reads the pipe, which nothing can interrupt. It ends at the next record after ctx.
 	go func() {
 		var err error
-		s := sourceSearch{Ledger: l, names: 1, found: func(entries uint64) { sizes <- entries }}
+		s := sourceSearch{Ledger: l, names: 1, badMax: 1, found: func(entries uint64) { sizes <- entries }}
+		if o.Rejects != nil { // an earlier run has then gone on after bad rows
+			s.badMax = runMax
+		}
 		own, err = s.findReading(ctx, name, o, nil, read)
 		done <- errors.Join(err, copied.err)
 	}()

@@ -1,6 +1,8 @@
 package entries
 
 import (
+	"context"
+	"io"
 	"slices"
 	"strings"
 	"testing"
@@ -69,5 +71,31 @@ func TestDownloadThatOverlapsRowsWithSpacesSkipsThem(t *testing.T) {
 	got, _ := u.stored()
 	if want := append(stored, `{"a":"4","b":"w"}`); !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+// The search for an earlier import must not wait for a row that release 0.5.0 could read: such a row may never come.
+func TestOpenPipeWithQuotedCellsAfterSpacesIsNotHeldBack(t *testing.T) {
+	m := newMockLedger(t)
+	for name, c := range map[string]struct {
+		row     string
+		count   int
+		rejects *Rejects
+	}{
+		"quoted":       {"1, \"x\"\n", 1, nil},
+		"with a comma": {"1, \"x, y\"\n", 1, nil},
+		"rejects":      {"1, \"x, y\"\n", runMax, &Rejects{}},
+	} {
+		u := m.user("ann").in(name)
+		in, out := io.Pipe()
+		go func() { _, _ = io.WriteString(out, "a, b\n"+strings.Repeat(c.row, c.count)) }() // it ends when the pipe is closed
+		ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
+		_, _, remove, err := u.ledger.optionsForPipe(ctx, "pipe", in, u.options(ImportOptions{Format: FormatCSV, Rejects: c.rejects}))
+		if err != nil {
+			t.Errorf("%s: %v", name, err)
+		}
+		cancel()
+		testkit.NoError(t, out.Close())
+		remove()
 	}
 }
