@@ -20,14 +20,16 @@ import (
 // file that they have begun keeps that reading.
 
 // formerPart is the start of a CSV file that release 0.4.0 has imported as other entries than the file gives now: it
-// changed line ends in cells, and repaired malformed rows. A source's digest cannot say where one reading ends and the
-// other begins. So that source stays as it is, and the rest of the file is imported like a file of its own.
+// changed line ends in cells, and repaired malformed rows. The same holds after a run that has set rows aside for want of
+// --encoding. A source's digest cannot say where one reading ends and the other begins.
+// So that source stays as it is, and the rest of the file is imported like a file of its own.
 type formerPart struct {
 	records int
 	source  string
 	end     wire.Source
 	last    wire.Entry
 	bad     error // the first row in it that is malformed
+	notUTF8 int   // the line of its first row that was set aside, and that --encoding would read now
 }
 
 // drop leaves out the records of the part.
@@ -50,6 +52,10 @@ func (o ImportOptions) after(name string, p formerPart) *ImportOptions {
 	}
 	if p.bad != nil {
 		o.Warn(fmt.Sprintf("%s: an earlier release has imported a row that is refused now, so check its entry: %s", name, p.bad))
+	}
+	if p.notUTF8 > 0 {
+		o.Warn(fmt.Sprintf("%s: an earlier run without --encoding has imported its start, except the rows that are not UTF-8, such as line %d. "+
+			"These rows stay left out, so that the others are not stored twice: import them from a new file", name, p.notUTF8))
 	}
 	if o.Overlap == OverlapKeep { // only its text identifies the part
 		o.Warn(fmt.Sprintf("%s: its start is taken for %s that an earlier release has imported, and is skipped. "+
@@ -112,7 +118,7 @@ func (s *sourceSearch) isOver(at wire.Source) bool { return at.Sequence >= max(s
 // givesUp counts a record that is bad, and reports whether the search ends. An earlier release may be unable to read any
 // row of a pipe, such as 1, "x". The search would then hold back all rows until the pipe ends.
 func (s *sourceSearch) givesUp(bad logfile.Record, at wire.Source) bool {
-	if at.Sequence == 0 && bad.OnlyLiteral {
+	if at.Sequence == 0 && (bad.OnlyLiteral || errors.Is(bad.Fault, logfile.ErrNotUTF8)) {
 		s.bad++
 	}
 	return s.badMax > 0 && s.bad >= s.badMax
@@ -127,7 +133,10 @@ func (s sourceSearch) findFormerPart(ctx context.Context, o *ImportOptions, reco
 			break
 		}
 		at.records++
-		differs = differs || record.Former != nil || errors.As(record.Fault, new(*logfile.FormatError))
+		if at.notUTF8 == 0 && o.Encoding != "" && errors.Is(record.Fault, logfile.ErrNotUTF8) {
+			at.notUTF8 = record.Line
+		}
+		differs = differs || at.notUTF8 > 0 || record.Former != nil || errors.As(record.Fault, new(*logfile.FormatError))
 		if at.bad == nil && record.Former != nil && record.Fault != nil {
 			at.bad = LineError{record.Line, record.Fault}
 		}
@@ -197,7 +206,9 @@ func (s sourceSearch) beganLiterally(ctx context.Context, o *ImportOptions, reco
 func (s sourceSearch) findReading(ctx context.Context, name string, o ImportOptions, logged []knownFile, read func(*ImportOptions) iter.Seq2[logfile.Record, error]) (*ImportOptions, error) {
 	s.log = o.Source
 	o.literal = true
-	part, err := s.findFormerPart(ctx, &o, read(&o))
+	earlier := o
+	earlier.Encoding = "" // earlier releases lack it, and have set such rows aside
+	part, err := s.findFormerPart(ctx, &o, read(&earlier))
 	if err != nil || part.records > 0 {
 		return o.after(name, part), err
 	}

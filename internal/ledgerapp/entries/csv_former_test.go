@@ -3,7 +3,9 @@ package entries
 import (
 	"context"
 	"io"
+	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -84,18 +86,43 @@ func TestOpenPipeWithQuotedCellsAfterSpacesIsNotHeldBack(t *testing.T) {
 	}{
 		"quoted":       {"1, \"x\"\n", 1, nil},
 		"with a comma": {"1, \"x, y\"\n", 1, nil},
+		"code page":    {"1, K\xf6ln\n", 1, nil},
 		"rejects":      {"1, \"x, y\"\n", runMax, &Rejects{}},
 	} {
 		u := m.user("ann").in(name)
 		in, out := io.Pipe()
 		go func() { _, _ = io.WriteString(out, "a, b\n"+strings.Repeat(c.row, c.count)) }() // it ends when the pipe is closed
 		ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
-		_, _, remove, err := u.ledger.optionsForPipe(ctx, "pipe", in, u.options(ImportOptions{Format: FormatCSV, Rejects: c.rejects}))
+		_, _, remove, err := u.ledger.optionsForPipe(ctx, "pipe", in, u.options(ImportOptions{Format: FormatCSV, Encoding: "windows-1252", Rejects: c.rejects}))
 		if err != nil {
 			t.Errorf("%s: %v", name, err)
 		}
 		cancel()
 		testkit.NoError(t, out.Close())
 		remove()
+	}
+}
+
+// Release 0.5.0 could import a table in a code page only with --rejects.
+func TestEncodingAfterRowsWereSetAsideStoresNoRowTwice(t *testing.T) {
+	const table, more = "a\nBern\nK\xf6ln\nGraz\n", "Z\xfcrich\nLinz\n"
+	m := newMockLedger(t)
+	rejects := testkit.Must(OpenRejects(filepath.Join(t.TempDir(), "rejects.jsonl")))
+	defer func() { testkit.NoError(t, rejects.Close()) }()
+	withEncoding := ImportOptions{Format: FormatCSV, Encoding: "windows-1252"}
+	for want, first := range map[string]ImportOptions{
+		"Bern Graz Zürich Linz":      {Format: FormatCSV, Rejects: rejects},
+		"Bern Köln Graz Zürich Linz": withEncoding,
+	} {
+		u := m.user("ann").in(strconv.Itoa(len(want)))
+		testkit.NoError(t, u.run(first, 0, fileWith("t.csv", []byte(table), time.Time{})))
+		for _, text := range []string{table, table + more, table + more} {
+			testkit.NoError(t, u.run(withEncoding, 0, fileWith("t.csv", []byte(text), time.Time{})))
+		}
+		stored, _ := u.stored()
+		got := strings.NewReplacer(`{"a":"`, "", `"}`, "").Replace(strings.Join(stored, " "))
+		if got != want || strings.Contains(u.warnings, "such as line 3") != (first.Rejects != nil) {
+			t.Errorf("got %q with the warnings %q, want %q", got, u.warnings, want)
+		}
 	}
 }
