@@ -73,7 +73,10 @@ func Args(check cobra.PositionalArgs) cobra.PositionalArgs {
 }
 
 // ServerData returns the default data directory of a managed service.
-func ServerData(env *Env) string { return cmp.Or(env.Getenv("SYNOD_SERVER_DATA"), "synod-server") }
+func ServerData(env *Env) string { return cmp.Or(env.Getenv("SYNOD_SERVER_DATA"), DefaultServerData) }
+
+// DefaultServerData is the data directory of a user who names none.
+const DefaultServerData = "synod-server"
 
 // State returns the directory in which the user's commands remember services.
 func (e *Env) State() state.Dir { return state.OfUser(e.Getenv) }

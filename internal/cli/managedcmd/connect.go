@@ -1,6 +1,7 @@
 package managedcmd
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"errors"
@@ -54,12 +55,28 @@ func (n *control) connection(use tokenUse) (armclient.Config, error) {
 	if err != nil {
 		return cfg, err
 	}
-	if cfg.Authority != nil {
-		cfg.Token = cmp.Or(cfg.Token, localToken)
-		return cfg, nil
+	if cfg.Authority == nil {
+		err = n.trustByDefault(&cfg, localToken)
+		return cfg, err
 	}
-	err = n.trustByDefault(&cfg, localToken)
-	return cfg, err
+	if n.meansLocalServer(cfg) {
+		cfg.Token = cmp.Or(cfg.Token, localToken)
+	}
+	return cfg, nil
+}
+
+// meansLocalServer reports whether a server whose CA the user has named may get the token of the data directory.
+// Somebody who calls the company's server from a directory with a trial's synod-server has not chosen to send that token.
+func (n *control) meansLocalServer(cfg armclient.Config) bool {
+	if n.data != command.DefaultServerData || armclient.IsLoopback(cfg.URL) {
+		return true
+	}
+	info, err := armclient.ReadInfo(n.data)
+	if err == nil && armclient.Origin(info.URL) == armclient.Origin(cfg.URL) {
+		return true
+	}
+	ownCA, err := textfile.ReadPEM(filepath.Join(n.data, "ca.pem"))
+	return err == nil && bytes.Equal(bytes.TrimSpace(ownCA), bytes.TrimSpace(cfg.Authority))
 }
 
 // namedCA returns the CA that the user has named for the server, now or for synod login, or nil.

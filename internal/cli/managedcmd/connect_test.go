@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"testing"
 
+	"synod/internal/cli/command"
 	"synod/internal/lab/testkit"
 	"synod/internal/managed/armclient"
 	"synod/internal/managed/server"
@@ -69,6 +70,31 @@ func TestWhichCAsAndWhichTokenAConnectionHas(t *testing.T) {
 		system := cfg.AlsoSystem || cfg.Authority == nil
 		if err != nil || system != test.wantSystem || cfg.Token != test.wantToken {
 			t.Errorf("%s: got the system's CAs: %v, the token %q, %v", name, system, cfg.Token, err)
+		}
+	}
+}
+
+func TestNamedCAOfAnotherServerBringsNoTokenOfTheDefaultDirectory(t *testing.T) {
+	t.Chdir(t.TempDir())
+	const data, public, other = command.DefaultServerData, "https://synod.example", "https://other.example"
+	testkit.NoError(t, os.Mkdir(data, 0o700))
+	for name, text := range map[string]string{
+		data + "/token": "local", data + "/ca.pem": "its CA", "copy.pem": "its CA", "company.pem": "another CA",
+		data + "/" + armclient.InfoFile: string(testkit.Must(json.Marshal(armclient.Info{URL: public}))),
+	} {
+		testkit.NoError(t, os.WriteFile(name, []byte(text), 0o600))
+	}
+	for name, test := range map[string]struct{ data, server, ca, want string }{
+		"another server":               {data, other, "company.pem", ""},
+		"the user names the directory": {"./" + data, other, "company.pem", "local"},
+		"its proxy":                    {data, public, "company.pem", "local"},
+		"another name, with its CA":    {data, other, "copy.pem", "local"},
+		"this machine":                 {data, "https://127.0.0.1:8400", "company.pem", "local"},
+	} {
+		n := &control{env: newPerson(t, map[string]string{}).env(), data: test.data, url: test.server, ca: test.ca}
+		cfg, err := n.connection(withToken)
+		if err != nil || cfg.Token != test.want {
+			t.Errorf("%s: got the token %q and %v, want %q", name, cfg.Token, err, test.want)
 		}
 	}
 }
