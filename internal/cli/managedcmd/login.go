@@ -121,8 +121,12 @@ func readOffer(ctx context.Context, cl *armclient.Client) (offer api.Login, err 
 // and a browser that is signed in already would give it a token for that application without any question.
 func (s *signIn) confirm(cmd *cobra.Command, offer api.Login, store login.Store) error {
 	fmt.Fprintf(s.env.Stderr, "server  %s\nissuer  %s\nclient  %s\nscopes  %s\n", s.address(), offer.Issuer, offer.ClientID, strings.Join(offer.Scopes, " "))
-	for _, other := range store.Sharing(s.address(), offer.Issuer, offer.ClientID) {
+	sharing := store.Sharing(s.address(), offer.Issuer, offer.ClientID)
+	for _, other := range sharing {
 		command.Warn(s.env, "your sign-in for %s has the same issuer and client, so this server could act as you there. Continue only if the same people run both servers", other)
+	}
+	if len(sharing) > 0 && !s.env.Interactive() && !cmd.Flags().Changed("yes") {
+		return hint.Add(errors.New("nobody has confirmed this warning"), "to continue, run the command on a terminal, or pass --yes")
 	}
 	return command.Confirm(s.env, cmd, "Sign in at this issuer, and send this server a token for this client?")
 }
