@@ -119,7 +119,6 @@ async function swappedKeyShows() {
   const heard = await codeAt(bob.page)
   const printed = JSON.parse(synod('member', 'check-code', '--as', 'vault', '-o', 'json'))
   assert.equal(heard, printed.checkWords)
-  await bob.page.getByText('In digits').click()
   assert.equal(await bob.page.locator('.check-code').innerText(), printed.checkCode, 'a member with release 0.5.0 can compare')
   await bob.kept('invite-hsm-accepted')
   assert.notEqual(await codeAt(me.front(dialog)), heard)

@@ -23,13 +23,13 @@ export const CheckCode = ({ keys, service }: { keys: string; service?: string })
   <div className="codes">
     <Words label="Keys" digits={keys} />
     {service && <Words label="Service" digits={serviceCode(service)} />}
-    <details>
-      <summary>In digits, if the other person sees no words</summary>
+    <div className="small">
+      <p>In digits, if the other person sees no words</p>
       <div translate="no">
         <p className="check-code">{keys}</p>
         {service && <p className="service-code">{serviceCode(service)}</p>}
       </div>
-    </details>
+    </div>
   </div>
 )
 
