@@ -77,3 +77,8 @@ type Invitation struct {
 	model.Invitation
 	Link string `json:"link,omitempty"`
 }
+
+// TokenAlgorithms returns the algorithms with which an issuer may sign tokens for the server.
+func TokenAlgorithms() []string {
+	return []string{"RS256", "RS384", "RS512", "ES256", "ES384", "ES512", "PS256", "PS384", "PS512", "EdDSA"}
+}

@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"github.com/coreos/go-oidc/v3/oidc"
+
+	"synod/internal/managed/api"
 )
 
 // Limits for tokens and for requests to an issuer.
@@ -100,7 +102,7 @@ func (i *issuer) discover(ctx context.Context) {
 		return
 	}
 	keys := &issuerKeys{newKeySet: func() *oidc.RemoteKeySet { return oidc.NewRemoteKeySet(ctx, metadata.Keys) }, responses: responses}
-	algorithms := slices.DeleteFunc(metadata.Algorithms, func(a string) bool { return !slices.Contains(signatures, a) })
+	algorithms := slices.DeleteFunc(metadata.Algorithms, func(a string) bool { return !slices.Contains(api.TokenAlgorithms(), a) })
 	verifier := func(audience string) *oidc.IDTokenVerifier {
 		return oidc.NewVerifier(i.config.Issuer, keys, &oidc.Config{ClientID: audience, Now: i.config.Now, SupportedSigningAlgs: algorithms})
 	}
@@ -119,11 +121,6 @@ func checkRedirect(_ *http.Request, via []*http.Request) error {
 		return errIssuerDown
 	}
 	return nil
-}
-
-// signatures are the accepted signature algorithms. The issuer's metadata must list them too.
-var signatures = []string{
-	oidc.RS256, oidc.RS384, oidc.RS512, oidc.ES256, oidc.ES384, oidc.ES512, oidc.PS256, oidc.PS384, oidc.PS512, oidc.EdDSA,
 }
 
 func (i *issuer) verify(ctx context.Context, token string) (Principal, error) {

@@ -15,6 +15,7 @@ import (
 
 	"synod/internal/base/hint"
 	"synod/internal/base/redact"
+	"synod/internal/managed/api"
 )
 
 // renewalMargin is how long before its end a token is renewed, so that it does not expire on its way.
@@ -69,7 +70,7 @@ func (s *Session) takeIDToken(ctx context.Context, token *oauth2.Token, nonce st
 		return fmt.Errorf("the issuer %s has sent no ID token: its administrator must allow the client %s the scope openid", s.Issuer, s.ClientID)
 	}
 	// TLS has authenticated the issuer (OpenID Connect Core §3.1.3.7). This machine's clock may be wrong.
-	reader := oidc.NewVerifier(s.Issuer, nil, &oidc.Config{ClientID: s.ClientID, InsecureSkipSignatureCheck: true, SkipExpiryCheck: true, SupportedSigningAlgs: signatures})
+	reader := oidc.NewVerifier(s.Issuer, nil, &oidc.Config{ClientID: s.ClientID, InsecureSkipSignatureCheck: true, SkipExpiryCheck: true, SupportedSigningAlgs: api.TokenAlgorithms()})
 	id, err := reader.Verify(ctx, text)
 	if err != nil || (nonce != "" && id.Nonce != nonce) { // the library's error may contain parts of the token
 		return fmt.Errorf("the issuer %s has sent an ID token that is invalid, or for another sign-in or client than %s", s.Issuer, s.ClientID)
@@ -87,11 +88,6 @@ func (s *Session) takeIDToken(ctx context.Context, token *oauth2.Token, nonce st
 	s.Expires = time.Now().Add(life)
 	s.RenewAt = s.Expires.Add(-min(renewalMargin, life/2))
 	return nil
-}
-
-// signatures are the algorithms that an ID token may name.
-var signatures = []string{
-	oidc.RS256, oidc.RS384, oidc.RS512, oidc.ES256, oidc.ES384, oidc.ES512, oidc.PS256, oidc.PS384, oidc.PS512, oidc.EdDSA,
 }
 
 // renew gets a new ID token. Even after an error, the session may have a new refresh token.
