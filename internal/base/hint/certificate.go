@@ -19,7 +19,8 @@ func Certificate(err error, now time.Time, renew string) string {
 		if len(names) == 0 {
 			return fmt.Sprintf("the certificate has no names (subject alternative names): the server needs one with the name %q", wrong.Host)
 		}
-		return fmt.Sprintf("the certificate has another name than %q: use one of its names in the address, %q, or give the server a certificate with this name", wrong.Host, names)
+		return fmt.Sprintf("the certificate has another name than %q: use one of its names in the address, %q, or give the server a certificate with this name. "+
+			"If this is a service's address behind a proxy, the proxy must pass TLS through instead", wrong.Host, names)
 	}
 	invalid, ok := errors.AsType[x509.CertificateInvalidError](err)
 	if !ok || invalid.Reason != x509.Expired || invalid.Cert == nil {

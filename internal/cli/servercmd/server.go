@@ -145,6 +145,9 @@ func printServer(p *command.Printer, info *armclient.Info, temporary bool) error
 	if info.CA != "" {
 		fmt.Fprintf(w, "authority         %s\n                  SHA-256 %s\n", info.CA, info.Fingerprint)
 		fmt.Fprintf(w, "                  for --server-ca and --cacert; do not install it\n")
+		if info.BehindProxy {
+			fmt.Fprintf(w, "                  (if your proxy ends TLS, clients need the proxy's CA instead)\n")
+		}
 		fmt.Fprintf(w, "for browsers      %s\n                  SHA-256 %s\n", info.BrowserCA, info.BrowserFingerprint)
 		fmt.Fprintf(w, "                  install it to end their warning; it is valid only for this server's names\n")
 	}
