@@ -20,14 +20,16 @@ import (
 // file that they have begun keeps that reading.
 
 // formerPart is the start of a CSV file that release 0.4.0 has imported as other entries than the file gives now: it
-// changed line ends in cells, and repaired malformed rows. A source's digest cannot say where one reading ends and the
-// other begins. So that source stays as it is, and the rest of the file is imported like a file of its own.
+// changed line ends in cells, and repaired malformed rows. The same holds after a run that has set rows aside for want of
+// --encoding. A source's digest cannot say where one reading ends and the other begins.
+// So that source stays as it is, and the rest of the file is imported like a file of its own.
 type formerPart struct {
 	records int
 	source  string
 	end     wire.Source
 	last    wire.Entry
 	bad     error // the first row in it that is malformed
+	notUTF8 int   // the line of its first row that was set aside, and that --encoding would read now
 }
 
 // drop leaves out the records of the part.
@@ -50,6 +52,10 @@ func (o ImportOptions) after(name string, p formerPart) *ImportOptions {
 	}
 	if p.bad != nil {
 		o.Warn(fmt.Sprintf("%s: an earlier release has imported a row that is refused now, so check its entry: %s", name, p.bad))
+	}
+	if p.notUTF8 > 0 {
+		o.Warn(fmt.Sprintf("%s: an earlier run without --encoding has imported its start, except the rows that are not UTF-8, such as line %d. "+
+			"These rows stay left out, so that the others are not stored twice: import them from a new file", name, p.notUTF8))
 	}
 	if o.Overlap == OverlapKeep { // only its text identifies the part
 		o.Warn(fmt.Sprintf("%s: its start is taken for %s that an earlier release has imported, and is skipped. "+
@@ -77,6 +83,8 @@ type sourceSearch struct {
 	found   func(uint64) // gets the size of each source that they name
 	sources map[wire.Source]string
 	longest uint64
+	badMax  int // see givesUp; 0 for no limit
+	bad     int
 }
 
 func (s *sourceSearch) add(source knownFile) {
@@ -107,6 +115,15 @@ func (s *sourceSearch) lookUp(ctx context.Context, e wire.Entry, after wire.Sour
 // isOver reports whether no source can have more of the input.
 func (s *sourceSearch) isOver(at wire.Source) bool { return at.Sequence >= max(s.longest, s.names) }
 
+// givesUp counts a record that is bad, and reports whether the search ends. An earlier release may be unable to read any
+// row of a pipe, such as 1, "x". The search would then hold back all rows until the pipe ends.
+func (s *sourceSearch) givesUp(bad logfile.Record, at wire.Source) bool {
+	if at.Sequence == 0 && (bad.OnlyLiteral || errors.Is(bad.Fault, logfile.ErrNotUTF8)) {
+		s.bad++
+	}
+	return s.badMax > 0 && s.bad >= s.badMax
+}
+
 // findFormerPart reads records as release 0.4.0 did, as far as a source may have them. Faults of the input are left to the import.
 func (s sourceSearch) findFormerPart(ctx context.Context, o *ImportOptions, records iter.Seq2[logfile.Record, error]) (formerPart, error) {
 	var at formerPart
@@ -116,11 +133,17 @@ func (s sourceSearch) findFormerPart(ctx context.Context, o *ImportOptions, reco
 			break
 		}
 		at.records++
-		differs = differs || record.Former != nil || errors.As(record.Fault, new(*logfile.FormatError))
+		if at.notUTF8 == 0 && o.Encoding != "" && errors.Is(record.Fault, logfile.ErrNotUTF8) {
+			at.notUTF8 = record.Line
+		}
+		differs = differs || at.notUTF8 > 0 || record.Former != nil || errors.As(record.Fault, new(*logfile.FormatError))
 		if at.bad == nil && record.Former != nil && record.Fault != nil {
 			at.bad = LineError{record.Line, record.Fault}
 		}
 		e, ok := o.formerEntry(record)
+		if !ok && s.givesUp(record, at.end) {
+			break
+		}
 		if !ok {
 			continue
 		}
@@ -156,6 +179,9 @@ func (s sourceSearch) beganLiterally(ctx context.Context, o *ImportOptions, reco
 			break
 		}
 		e, err := o.entry(record)
+		if err != nil && s.givesUp(record, at) {
+			break
+		}
 		if err != nil {
 			continue
 		}
@@ -180,7 +206,9 @@ func (s sourceSearch) beganLiterally(ctx context.Context, o *ImportOptions, reco
 func (s sourceSearch) findReading(ctx context.Context, name string, o ImportOptions, logged []knownFile, read func(*ImportOptions) iter.Seq2[logfile.Record, error]) (*ImportOptions, error) {
 	s.log = o.Source
 	o.literal = true
-	part, err := s.findFormerPart(ctx, &o, read(&o))
+	earlier := o
+	earlier.Encoding = "" // earlier releases lack it, and have set such rows aside
+	part, err := s.findFormerPart(ctx, &o, read(&earlier))
 	if err != nil || part.records > 0 {
 		return o.after(name, part), err
 	}
@@ -216,23 +244,6 @@ func (l *Ledger) optionsForFile(ctx context.Context, file ImportFile, o ImportOp
 	})
 }
 
-// ifFirstIsGood ends records at once if the first one is bad, and no release can have imported a later one. The search
-// would otherwise hold back a pipe whose rows only this release can read.
-func (o *ImportOptions) ifFirstIsGood(all iter.Seq2[logfile.Record, error]) iter.Seq2[logfile.Record, error] {
-	return func(yield func(logfile.Record, error) bool) {
-		first := true
-		for record, err := range all {
-			if !yield(record, err) {
-				return
-			}
-			if first && record.OnlyLiteral && record.Fault != nil && record.Former == nil && o.Rejects == nil {
-				return
-			}
-			first = false
-		}
-	}
-}
-
 // formerPatience is how long a pipe may take to repeat an earlier import, before the user is told why nothing is written.
 const formerPatience = 2 * time.Second
 
@@ -262,14 +273,17 @@ func (l *Ledger) optionsForPipe(ctx context.Context, name string, pipe io.Reader
 	}
 	copied := &copyingReader{from: pipe, to: kept}
 	read := func(o *ImportOptions) iter.Seq2[logfile.Record, error] {
-		return o.ifFirstIsGood(o.records(io.MultiReader(io.NewSectionReader(kept, 0, copied.size), copied)))
+		return o.records(io.MultiReader(io.NewSectionReader(kept, 0, copied.size), copied))
 	}
 	var own *ImportOptions
 	sizes, done := make(chan uint64, 2), make(chan error, 1)
 	// Goroutine: reads the pipe, which nothing can interrupt. It ends at the next record after ctx.
 	go func() {
 		var err error
-		s := sourceSearch{Ledger: l, names: 1, found: func(entries uint64) { sizes <- entries }}
+		s := sourceSearch{Ledger: l, names: 1, badMax: 1, found: func(entries uint64) { sizes <- entries }}
+		if o.Rejects != nil { // an earlier run has then gone on after bad rows
+			s.badMax = runMax
+		}
 		own, err = s.findReading(ctx, name, o, nil, read)
 		done <- errors.Join(err, copied.err)
 	}()

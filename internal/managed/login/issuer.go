@@ -29,6 +29,8 @@ const (
 	issuerTimeout = 30 * time.Second
 	// metadataMax bounds an issuer's metadata, in bytes.
 	metadataMax = 1 << 20
+	// scopesMax bounds the scopes that a server may ask for. A person must be able to read them all.
+	scopesMax = 20
 	// scopeOffline asks for a refresh token.
 	scopeOffline = "offline_access"
 )
@@ -45,7 +47,7 @@ type metadata struct {
 	Issuer        string   `json:"issuer"`
 	Authorization string   `json:"authorization_endpoint"`
 	Device        string   `json:"device_authorization_endpoint"`
-	Token         string   `json:"token_endpoint"`
+	Exchange      string   `json:"token_endpoint"`
 	Revocation    string   `json:"revocation_endpoint"`
 	Scopes        []string `json:"scopes_supported"`
 	EntraCloud    string   `json:"cloud_instance_name"`
@@ -61,6 +63,9 @@ func CheckOffer(offer api.Login) error {
 	}
 	if !word.MatchString(offer.ClientID) {
 		return fmt.Errorf("the server names the invalid client ID %.200q", offer.ClientID)
+	}
+	if len(offer.Scopes) > scopesMax {
+		return fmt.Errorf("the server asks for %d scopes, which are too many to show: its operator must correct oidc.scopes", len(offer.Scopes))
 	}
 	for _, scope := range offer.Scopes {
 		// With a scope audience:server:client_id:NAME, Dex issues the ID token for another application.
@@ -97,7 +102,7 @@ func Discover(ctx context.Context, server string, offer api.Login, authority []b
 	if err != nil {
 		return nil, err
 	}
-	s.TokenURL, s.RevocationURL = m.Token, m.Revocation
+	s.TokenURL, s.RevocationURL = m.Exchange, m.Revocation
 	i := &Issuer{unsigned: s, web: web, config: s.config()}
 	i.config.Endpoint.AuthURL, i.config.Endpoint.DeviceAuthURL = m.Authorization, m.Device
 	i.config.Scopes = scopesFor(offer.Scopes, m.Scopes)
@@ -133,13 +138,13 @@ func readMetadata(ctx context.Context, web *http.Client, issuer string) (*metada
 	defer resp.Body.Close()
 	m := &metadata{}
 	err = json.NewDecoder(io.LimitReader(resp.Body, metadataMax)).Decode(m)
-	if err != nil || resp.StatusCode != http.StatusOK || m.Token == "" {
+	if err != nil || resp.StatusCode != http.StatusOK || m.Exchange == "" {
 		return nil, fmt.Errorf("%s returns no metadata of an issuer (status %d): the server's operator must check oidc.issuer", r.URL, resp.StatusCode)
 	}
 	if m.Issuer != issuer {
 		return nil, fmt.Errorf("the metadata of the issuer %s names another issuer, %.200q: the server's operator must correct oidc.issuer", issuer, m.Issuer)
 	}
-	for _, address := range []string{m.Authorization, m.Device, m.Token, m.Revocation} {
+	for _, address := range []string{m.Authorization, m.Device, m.Exchange, m.Revocation} {
 		if address != "" && !isProtected(address, issuer) {
 			return nil, fmt.Errorf("the issuer %s names the endpoint %.200q, which is no HTTPS address", issuer, address)
 		}
