@@ -173,7 +173,7 @@ func TestSigningBridgesAServiceThatDiedEarly(t *testing.T) {
 	l.run(0, "trust write --out B.json", "")
 	l.lose("B", "C")
 	l.open("--policy A.json", hasSigned+` \w+ and \w+`)
-	l.run(0, "trust sign --as m2 --policy A.json", hasSigned+` \w+\n`) // it has never heard of B
+	l.run(0, "trust sign --as m2 --policy A.json", hasSigned+` \w+ in trust files\n`) // it has never heard of B
 	l.follows("A.json")
 	l.refuses("B.json", "1 of the 2")
 	l.run(0, "trust sign --as m1", hasSigned+` \w+ and \w+`)
@@ -197,7 +197,7 @@ func TestSigningRefusesAForkUnlessTheLossIsAccepted(t *testing.T) {
 	l.run(command.ExitUnverified, "trust sign --as m1 --accept-loss 1", "does not extend")
 	l.refuses("A.json", "1 of the 2")
 
-	l.run(0, "trust sign --as m1 --accept-loss "+lost, hasSigned+` \w+\n`)
+	l.run(0, "trust sign --as m1 --accept-loss "+lost, hasSigned+` \w+ in trust files\n`)
 	l.follows("A.json")
 	l.refuses("B.json", "0 of the 2")
 }
@@ -328,7 +328,7 @@ func TestSigningTakesEachBallotThatIsPlainlyInFavour(t *testing.T) {
 	id = l.proposeMember("n1")
 	vote(id, "m0", "export function vote() { return 1 < 2; }", "signs no members")
 	vote(id, "m1", "export function vote() { return 1 < 2; }", "Accepted")
-	l.run(0, "status --as m2", "Sign the present members(?s:.*)synod trust sign")
+	l.run(0, "status --as m2", "Sign the current list of members(?s:.*)synod trust sign")
 }
 
 func TestSigningByAFounderWhoActivatesLate(t *testing.T) {
@@ -340,7 +340,7 @@ func TestSigningByAFounderWhoActivatesLate(t *testing.T) {
 	l.run(0, "member add n0_cert.pem --as m0", "")
 	l.run(0, "member activate --as m1", "")
 	l.run(command.ExitUnverified, "trust write --policy A.json --out next.json", "too few of the file's members")
-	l.run(0, "status --as m1", "Sign the present members(?s:.*)synod trust sign")
+	l.run(0, "status --as m1", "Sign the current list of members(?s:.*)synod trust sign")
 	l.run(0, "trust sign --as m1", "has signed the present members")
 	l.run(0, "trust write --policy A.json --out next.json", "n0")
 	if said := l.run(0, "status --as m1", "(?s).*")[0]; strings.Contains(said, "trust sign") {
