@@ -188,7 +188,7 @@ func startServer(t *testing.T, config server.Config) *armclient.Info {
 		t.Fatal(err)
 		return nil
 	case info := <-started:
-		t.Cleanup(func() { <-ended })
+		t.Cleanup(func() { testkit.NoError(t, <-ended) })
 		return info
 	}
 }

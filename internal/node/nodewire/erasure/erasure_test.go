@@ -32,7 +32,7 @@ func TestOnlyWhatAllNodesHaveErasedCounts(t *testing.T) {
 		for _, nodes := range [][]erasure.Node{{done, other}, {other, done}} {
 			got := erasure.Of(nodes).Describe(erasure.Rows)
 			if got != want {
-				t.Errorf("got %q, want %q", got, want)
+				t.Errorf("got %q, want %q", got.Describe(erasure.Rows), want)
 			}
 		}
 	}
@@ -41,12 +41,12 @@ func TestOnlyWhatAllNodesHaveErasedCounts(t *testing.T) {
 func TestReportBeforeTheFirstMove(t *testing.T) {
 	got := erasure.Of([]erasure.Node{{Name: "node 1", Responded: true}, {Name: "node 2"}})
 	if got != nil {
-		t.Errorf("without a vote: got %q, want no report", got)
+		t.Errorf("without a vote: got %+v, want no report", got)
 	}
 	voted := &nodewire.Retention{UpTo: 7, Waiting: "node " + synod.NodeID(strings.Repeat("ab", 32)).String() + " is of an earlier release"}
 	got = erasure.Of([]erasure.Node{{Name: "node 1", Responded: true, Retention: voted}})
 	const want = "Nothing is erased yet. Retention waits on node 1: node abababababab is of an earlier release. Members have voted to let transactions up to 7 go."
 	if got.Describe(erasure.Rows) != want {
-		t.Errorf("got %q, want %q", got, want)
+		t.Errorf("got %q, want %q", got.Describe(erasure.Rows), want)
 	}
 }
