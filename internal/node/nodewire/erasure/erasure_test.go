@@ -32,7 +32,7 @@ func TestOnlyWhatAllNodesHaveErasedCounts(t *testing.T) {
 		for _, nodes := range [][]erasure.Node{{done, other}, {other, done}} {
 			got := erasure.Of(nodes).Describe(erasure.Rows)
 			if got != want {
-				t.Errorf("got %q, want %q", got.Describe(erasure.Rows), want)
+				t.Errorf("got %q, want %q", got, want)
 			}
 		}
 	}
