@@ -166,7 +166,7 @@ func (s *story) keepersReopenAfterAPowerCut() {
 	s.cutPower()
 	s.bootHost()
 	for _, member := range []*machine{s.alice, s.carol} {
-		member.await("keeper", "the service was recovered, as your trust file allows and without a loss")
+		member.await("keeper", "the service was recovered, as your trust file allows, and has kept all transactions")
 	}
 	s.alice.run(managedService.shows(s.t, "synod network wait bank --healthy"))
 }

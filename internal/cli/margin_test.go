@@ -102,7 +102,7 @@ func TestLostMarginIsReportedAndHoldsNothingBack(t *testing.T) {
 	s.must(os.WriteFile("k0/margin.json", []byte("damaged"), 0o600))
 	s.run(0, "keeper run --once --dir k0", "(?s)may be repeated.*the keeper is ready")
 	s.backdateMargin("k0")
-	s.run(0, "keeper run --once --dir k0", "(?s)margin: the next loss.*the keeper is ready")
+	s.run(0, "keeper run --once --dir k0", "(?s)margin: the service stops if one more node fails.*the keeper is ready")
 
 	monitor := "monitor --dir monitor --webhook hook.json --service-cert A/cert.pem --url " + follower
 	s.run(0, monitor+" --once", "^service .*verified")
@@ -132,7 +132,7 @@ func TestLostMarginIsReportedAndHoldsNothingBack(t *testing.T) {
 	s.pass("remove_node --arg node_id=" + dead)
 	s.addVoter(cl, "D", 3)
 	s.await(monitor+" --once", "ended: ")
-	end := want("ended", "can lose 1")
+	end := want("ended", "would survive the loss of 1")
 	if end != began {
 		t.Errorf("the end has the ID %s, want %s", end, began)
 	}

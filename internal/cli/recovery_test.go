@@ -208,7 +208,7 @@ func TestShareFromHardwareNeedsACheckedRecovery(t *testing.T) {
 	stop = c.recover("whole", "lost/ledger", c.machine('a'))
 	c.run(command.ExitUnverified, "recovery share submit --as m --policy policy.json --previous-identity other/cert.pem", "not that of your copy")
 	c.run(command.ExitUnverified, "recovery open --as m --policy policy.json --previous-identity whole/cert.pem", "both certificates have the same key")
-	c.run(command.ExitFailed, "recovery open --anchor policy.json"+checked, "policy.json is not an anchor")
+	c.run(command.ExitFailed, "recovery open --anchor policy.json"+checked, "policy.json is not a file for --anchor")
 	c.must(os.WriteFile("foreign.json", []byte(`{"version":1,"service_key":"aa","statement":"bb","since":1,"committed":"2.17"}`), 0o600))
 	c.run(command.ExitUnverified, "recovery open --anchor foreign.json"+checked, "the file of --anchor is for another key")
 	c.run(command.ExitUnverified, "recovery open --anchor foreign.json --accept-loss 17"+checked, "you have not seen the lost service on this device")

@@ -142,7 +142,7 @@ func TestSigningCarriesATrustFileThroughTwoRecoveries(t *testing.T) {
 	l.run(0, "recovery status", "succession: 1 signature of 2 needed; not signed by m1, m2")
 	l.refuses("A.json", "1 of the 2")
 	l.run(command.ExitUnverified, "trust status --policy A.json", "trust file: refuses")
-	l.run(0, "member activate --as m2", "in your record, and you have not approved it")
+	l.run(0, "member activate --as m2", "which you have used before, and you have not approved the recovery")
 	l.run(0, "trust sign --as m2 --policy A.json", hasSigned) // without a share or a vote
 	l.follows("A.json")
 	l.run(0, "trust sign --as m2 --as m0", hasSigned)
@@ -189,7 +189,7 @@ func TestSigningRefusesAForkUnlessTheLossIsAccepted(t *testing.T) {
 
 	l.lose("A", "fork")
 	l.must(os.RemoveAll("state/synod/anchors")) // the record alone must refuse
-	l.run(command.ExitUnverified, "recovery open --policy A.json --as m0", "your record has the later key")
+	l.run(command.ExitUnverified, "recovery open --policy A.json --as m0", "you have already seen the later key")
 	l.run(0, "recovery open --previous-identity A/cert.pem --as m0 --as m1", "")
 	l.run(0, "recovery share submit --as m0 --policy A.json --previous-identity A/cert.pem --accept-loss 1000", "you have not signed the succession")
 	l.run(0, "trust sign --as m2 --policy A.json", hasSigned)
@@ -213,7 +213,7 @@ func TestSigningLeavesACopyAlone(t *testing.T) {
 	stopOriginal()
 	l.lose("A", "declared")
 	l.open("--previous-identity A/cert.pem --copy", "")
-	l.run(command.ExitUnverified, "trust sign --as m1 --policy A.json", "by your record, this service is a copy")
+	l.run(command.ExitUnverified, "trust sign --as m1 --policy A.json", "according to your saved state, this service is a copy")
 	l.wantStatements(0)
 	l.run(0, "trust sign --as m0 --as m1 --replace-original", hasSigned)
 	l.follows("A.json")
@@ -363,7 +363,7 @@ func TestSigningReportsWhatVotesCannotSign(t *testing.T) {
 	id := l.run(0, operator+" --as m1", `(?s)- n0.*proposal ([0-9a-f]{64})`)[1]
 
 	l.env["XDG_STATE_HOME"] = "another machine"
-	l.run(0, "proposal vote --as m0 "+l.proposeMember("n2"), "you have no record")
+	l.run(0, "proposal vote --as m0 "+l.proposeMember("n2"), "you have not saved this service's members")
 	l.must(state.In(l.env["XDG_STATE_HOME"]).SawProposal(id, []byte(`{"actions":[]}`)))
 	l.run(0, "proposal vote --as m2 "+id, "two different texts")
 }

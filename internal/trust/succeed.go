@@ -152,6 +152,6 @@ func (c *check) lost(why error) *Error {
 func (c *check) behind(why error) *Error {
 	return refuse(StageIdentity, ReasonBehind,
 		"this node of the service %s does not prove the history that the trust file demands: %v. Try another node, or again later. "+
-			"If no node does, the service was rolled back, or its nodes lack the ledger files since the floor %s: ask members, who can write a newer trust file",
+			"If no node does, the service was rolled back, or its nodes lack the ledger files since transaction %s: ask the members, who can write a newer trust file",
 		c.key, why, c.consortium.Floor.TxID)
 }

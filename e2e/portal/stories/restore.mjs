@@ -62,7 +62,7 @@ export async function restore() {
   await clientAcceptsLoss()
   await write()
   await acceptLoss('recovery', 'approve', '--as', 'Carol.pem') // the command line has seen the vote too
-  await carol.sees('A reboot would need people')
+  await carol.sees('A reboot would need a manual recovery')
   for (const name of ['Alice', 'Bob']) await acceptLoss('keeper', 'accept', '--dir', `${name}/keeper`)
   assert.ok(!(await json('proposal', 'list')).some(p => p.proposalId === lost.proposal))
 }

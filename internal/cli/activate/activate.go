@@ -124,7 +124,7 @@ func showReaders(env *command.Env, answer *readers.Answer, members []charter.Own
 // Finish keeps what members need later. The activation is committed by now, so a failure is only a warning.
 func Finish(ctx context.Context, env *command.Env, cl *client.Client, checked *activation.Checked) {
 	if err := checked.BeginRecords(ctx, env.State(), cl); err != nil {
-		command.Warn(env, "your record of the members was not saved, and signing a recovery needs it: %s", err)
+		command.Warn(env, "the list of members, which you need to sign a recovery, was not saved: %s", err)
 	}
 	if err := checked.Activated(); err != nil {
 		command.Warn(env, "the activation was not noted beside the charter, so the next one compares it again: %s", err)

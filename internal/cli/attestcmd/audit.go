@@ -208,7 +208,7 @@ func describeIdentity(id audit.Identity, compared bool) string {
 	case id.Endorsed:
 		return fmt.Sprintf("%s to %s, endorsement verified", id.First, id.Last)
 	}
-	return "not endorsed: only the service's word"
+	return "not endorsed: reported by the service, and not verified"
 }
 
 func printProposal(w io.Writer, p audit.Proposal) {

@@ -31,7 +31,7 @@ Otherwise members vote. Exit code 6: votes of other members are missing.`
 func newUserRenew(env *command.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "renew NAME [--as MEMBER]",
-		Short: "Renew a user's certificate, before or after its end",
+		Short: "Renew a user's certificate, before or after it expires",
 		Long: `Makes a new certificate for the key in NAME_privk.pem. Once the service accepts
 it, it replaces NAME_cert.pem. Without --as, NAME itself acts as administrator
 or member. If others have to act, the command says how: run it again afterwards.

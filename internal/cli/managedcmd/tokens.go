@@ -92,7 +92,7 @@ func newTokensShow(env *command.Env) *cobra.Command {
 func newTokensRenew(env *command.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "renew ID",
-		Short: "Give an access token a new end",
+		Short: "Give an access token a new expiry date",
 		Long: `The token stays the same, so scripts need no change. This also works for 30 days
 after the token has expired. Only its owner can renew it, and not with an access token.`,
 		Example: "  synod server tokens renew k3vq7m2xw5ab --days 90",

@@ -119,7 +119,7 @@ func (l *Loop) report(last, o monitor.Outcome) error {
 	case o.Failure != nil && (first || last.Failure == nil):
 		command.Warn(l.Env, "%s", o.Failure)
 	case o.Failure == nil && (first || last.Failure != nil):
-		_, _ = fmt.Fprintf(l.Env.Stderr, "following service %s from %s\n", monitor.Fingerprint(o.Verified), o.Verified.Root.TxID)
+		_, _ = fmt.Fprintf(l.Env.Stderr, "watching service %s from transaction %s\n", monitor.Fingerprint(o.Verified), o.Verified.Root.TxID)
 	}
 	for _, a := range o.Alerts {
 		var err error

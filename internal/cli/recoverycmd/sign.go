@@ -214,7 +214,7 @@ func (s *signCommand) askToConfirm(ctx context.Context, cl *client.Client, out *
 	change := out.Unproven
 	problem := "too few members have signed this change of members"
 	if change.First {
-		problem = "you have no record of the members yet, so your votes cannot sign a change of them"
+		problem = "you have not saved the list of members yet, so your votes cannot sign a change of members"
 	}
 	s.say("the service lists these members, compared with your saved state:")
 	propose.ShowChange(s.env.Stderr, change)

@@ -70,7 +70,7 @@ on each later firmware that more than half of the members sign by their votes.`,
 		}
 		key, consortium := file.Policy.Service[0].Value, file.Policy.Consortium
 		lines := []string{
-			fmt.Sprintf("wrote %s: service %s, floor %s", *out, key, consortium.Floor.TxID),
+			fmt.Sprintf("wrote %s: service %s, whose ledger must contain transaction %s", *out, key, consortium.Floor.TxID),
 			fmt.Sprintf("a succession needs %d of these members:", consortium.Threshold),
 		}
 		awaited := consortium.Awaited()

@@ -63,7 +63,7 @@ func (c *Check) PrintRanges(w io.Writer) {
 	if c.governed {
 		taken = "counts, identities and governance"
 	}
-	_, _ = fmt.Fprintf(w, "earlier   up to %s, the checkpoint stands in for the files: they were not read, and their %s are its word\n", r.After, taken)
+	_, _ = fmt.Fprintf(w, "earlier   up to %s, the checkpoint stands in for the files: they were not read, and their %s are taken from the checkpoint\n", r.After, taken)
 	if r.Last.SeqNo > r.After.SeqNo {
 		_, _ = fmt.Fprintf(w, "read      entries %d to %d in this run\n", r.After.SeqNo+1, r.Last.SeqNo)
 	}
@@ -95,7 +95,7 @@ func printSigned(w io.Writer, r *ledgercheck.Report, hasKey bool, err error) {
 			verdict, command.Counted(r.Entries, "entry"), files, r.SizeBytes, command.Counted(r.Signatures, "signature"), r.COSESignatures)
 		_, _ = fmt.Fprintf(w, "origin    %s\n", command.WhoseLedger(r))
 		if r.Floor != nil {
-			_, _ = fmt.Fprintf(w, "floor     %s\n", r.Floor.Describe())
+			_, _ = fmt.Fprintf(w, "history   %s\n", r.Floor.Describe())
 		}
 	} else {
 		_, _ = fmt.Fprintf(w, "NOT %s: read %s in %s\n", verdict, command.Counted(uint64(r.Last.SeqNo), "entry"), files)

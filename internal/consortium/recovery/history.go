@@ -31,7 +31,7 @@ func (r *review) compareHistory() {
 			r.demand(Floor{Anchor: step.Anchor(), Source: "with which an earlier recovery began"}, r.steps[i-1:i])
 		}
 		if !r.known.Signed && r.offer.IsMarkedAsCopy(step.ServiceKey) {
-			r.doubt(finding(Copy, "a member has stated that the service %.64q is a copy, so it does not succeed the original", step.ServiceKey))
+			r.doubt(finding(Copy, "a member has stated that the service %.64q is a copy, so it does not replace the original", step.ServiceKey))
 		}
 	}
 	r.nameLostVotes()

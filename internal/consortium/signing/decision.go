@@ -175,7 +175,7 @@ func (d *decision) refuseSecondRecord() error {
 	}
 	for _, key := range offer.Path() {
 		if d.all.Of(key) != nil {
-			return refuse(ReasonNoPrevious, "this is a recovery of the service %s in your record, and you have not approved it", key)
+			return refuse(ReasonNoPrevious, "this is a recovery of the service %s, which you have used before, and you have not approved the recovery", key)
 		}
 	}
 	return nil

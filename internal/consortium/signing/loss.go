@@ -51,7 +51,7 @@ func (d *decision) compare(records []*Record, kept synod.SeqNo, want Recovery) (
 		}
 		// Whoever holds a replaced key can sign any history with it, also that of its successor.
 		if r.index(d.key) >= 0 && r.lastKey() != d.key {
-			floor.Source += ": by your record, that service has replaced this one"
+			floor.Source += ": according to your saved state, that service has replaced this one"
 			lost.floors = append(lost.floors, floor)
 			continue
 		}

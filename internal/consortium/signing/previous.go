@@ -29,7 +29,7 @@ func CheckPrevious(node *evidence.Gatherer, in Input, key string) error {
 	}
 	for _, r := range d.recordsOf(d.all, known...) {
 		if !d.continues(r, start) {
-			return refuse(ReasonNoPrevious, "the ledger is signed with the key %s, but your record has the later key %s", key, r.lastKey())
+			return refuse(ReasonNoPrevious, "the ledger is signed with the key %s, but you have already seen the later key %s", key, r.lastKey())
 		}
 	}
 	return nil

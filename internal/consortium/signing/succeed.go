@@ -54,7 +54,7 @@ func (d *decision) named(want Recovery, recovered bool) ([]string, error) {
 	keys = slices.DeleteFunc(keys, func(key string) bool { return key == "" || key == d.key })
 	switch {
 	case isCopy && len(keys) > 0:
-		return nil, refuse(ReasonCopy, "by your record, this service is a copy, so it does not succeed the original")
+		return nil, refuse(ReasonCopy, "according to your saved state, this service is a copy, so it does not replace the original")
 	case len(keys) > 0:
 		return keys, nil
 	case isCopy || !recovered || d.file != nil || d.all.Of(d.key) != nil:
@@ -174,11 +174,11 @@ func (d *decision) checkCopies(offer *recovery.Offer, known []string, replaceOri
 			if replaceOriginal || d.hasReplaced(later, originals[at:]) {
 				continue
 			}
-			return refuse(ReasonCopy, "this service was recovered from %.64q, which by a member's statement is a copy, so it does not succeed the original", key)
+			return refuse(ReasonCopy, "this service was recovered from %.64q, which according to a member is a copy, so it does not replace the original", key)
 		}
 		replacedByMajority := slices.Contains(d.recordsOf(d.all, key), d.all.Of(originals[at]))
 		if !replaceOriginal && !replacedByMajority {
-			return refuse(ReasonCopy, "this service was recovered from %s, which by your record is a copy, so it does not succeed the original", key)
+			return refuse(ReasonCopy, "this service was recovered from %s, which according to your saved state is a copy, so it does not replace the original", key)
 		}
 		d.all.forget(key)
 	}

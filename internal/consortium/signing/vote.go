@@ -60,7 +60,7 @@ func vote(node *evidence.Gatherer, in Input, proposalID string, body []byte, rea
 func (d *decision) voteMembers(proposalID string, body []byte, known bool) error {
 	switch {
 	case d.record.Consortium == nil:
-		return refuse(ReasonNoRecord, "you have no record of this service's members")
+		return refuse(ReasonNoRecord, "you have not saved this service's members on this machine")
 	case d.out.Unproven != nil:
 		return refuse(ReasonUnproven, "too few members have signed an earlier change of members")
 	case !known:

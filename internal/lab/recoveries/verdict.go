@@ -24,7 +24,7 @@ var phrases = map[recovery.Kind]string{
 	recovery.Machine:      `have never allowed this machine|could not read the lost service's|shorter ledger has another join policy`,
 	recovery.OwnVote:      `does not show that it has passed`,
 	recovery.UnseenResult: `have not seen its result|the node says that it has`,
-	recovery.Copy:         `is a copy, so it does not succeed`,
+	recovery.Copy:         `is a copy, so it does not replace`,
 	recovery.NoState:      `you have not seen the lost service`,
 	recovery.Snapshot:     `a snapshot that the ledger does not record`,
 	recovery.VirtualNodes: `but the policy allows no virtual nodes`,

@@ -115,7 +115,7 @@ func AcceptAlerts(ctx context.Context, cfg Config, dir Directory, consent Consen
 	}
 	if loss != nil || Fingerprint(before) != Fingerprint(state.Verified) {
 		if !sameState(stored.Verified, before) {
-			return nil, hint.Add(errors.New("the monitor has seen more of the old history meanwhile: nothing was accepted"), "a node still serves it: have the operator end that node")
+			return nil, hint.Add(errors.New("nothing was accepted, because the monitor has just seen new transactions in the old history"), "a node still serves the old history: ask the operator to stop that node")
 		}
 		if err := a.store(ctx, state, loss); err != nil {
 			return nil, err

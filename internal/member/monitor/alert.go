@@ -33,6 +33,9 @@ const (
 	alertTextMax    = 2000
 )
 
+// askMembers is the advice for a change that can have an honest cause, such as a vote.
+const askMembers = "Ask the other members whether this is intended"
+
 // Alert is something that the member has to look at.
 type Alert struct {
 	ID   string    `json:"id"`

@@ -213,22 +213,22 @@ func (s *service) compare(r *record, before *baseline, now *observation) {
 		cause := fmt.Sprintf("%s %d", rule.group, last)
 		// One write that leaves the digest has changed nothing. A recovery makes such a write.
 		if writes := now.writes[rule.group]; changed[rule.group] {
-			r.raise(rule.kind, cause, "%s has changed, last in transaction %d%s%s", rule.name, last, now.dispute(rule.group), now.proposals[last])
+			r.raise(rule.kind, cause, "%s has changed, most recently in transaction %d%s. %s%s", rule.name, last, now.dispute(rule.group), askMembers, now.proposals[last])
 		} else if len(writes) > 1 {
-			r.raise(rule.kind, cause, "%s is as before, but transactions %d and %d wrote to it: a change may have been undone", rule.name, writes[0], last)
+			r.raise(rule.kind, cause, "%s may have been changed in transaction %d, and changed back by transaction %d. %s", rule.name, writes[0], last, askMembers)
 		}
 	}
 	r.compareSeats(before, now)
 	for _, a := range now.weakened.Alerts {
 		if s.Keeper == nil { // a keeper follows these, and tells its member
-			r.raise(a.Kind, a.Cause, "%s", a.Text)
+			r.raise(a.Kind, a.Cause, "%s. %s", a.Text, askMembers)
 		}
 	}
 	// A keeper has judged all code that the join policy lists. Only a script can admit more.
 	judged := now.JoinPolicy != nil && now.JoinPolicy.NodeJoinPolicy == ""
 	for _, code := range sorted(slices.Concat(now.Code, now.joined)) {
 		if !judged && !slices.Contains(before.Code, code) {
-			r.raise(kindCode, code, "a node with other code became trusted: %s", code)
+			r.raise(kindCode, code, "the service has admitted a node that runs different code (%s). %s", code, askMembers)
 		}
 	}
 	if now.feedErr == nil {
@@ -240,8 +240,8 @@ func (s *service) compare(r *record, before *baseline, now *observation) {
 		if i := slices.IndexFunc(rules, func(r rule) bool { return r.group == group }); i >= 0 {
 			kind = rules[i].kind
 		}
-		r.raise(kind, fmt.Sprintf("%s %d", group, last), "transaction %d wrote to the tables of %s, and the node does not show whether a change was undone since %s: %s",
-			last, strings.ReplaceAll(group, "_", " "), before.Anchor.Committed, now.feedErr)
+		r.raise(kind, fmt.Sprintf("%s %d", group, last), "transaction %d wrote to the tables of the %s, and the node does not show whether they were changed and changed back since %s: %s. %s",
+			last, strings.ReplaceAll(group, "_", " "), before.Anchor.Committed, now.feedErr, askMembers)
 	}
 }
 

@@ -33,7 +33,7 @@ func ReadPair(a, b string) (yours, theirs *client.State, err error) {
 	}
 	if Fingerprint(yours) != Fingerprint(theirs) {
 		return nil, nil, hint.Add(report.Unverified(fmt.Errorf("%s has the identity %s, and %s has %s", a, Fingerprint(yours), b, Fingerprint(theirs))),
-			"after a recovery, both run synod monitor and compare again. If the identities still differ, you follow two services")
+			"after a recovery, both members run synod monitor, and compare again. If the identities still differ, you are watching two different services")
 	}
 	return yours, theirs, nil
 }

@@ -54,7 +54,7 @@ func (s *service) judgeRecovery(ctx context.Context, cl *client.Client, known *S
 	if key != was {
 		err := s.Keeper.CheckRecovery(known, offer)
 		if err != nil {
-			known.raise(kindCode, key, "members have signed the recovery %s, which your keeper would have refused: %s", key, err)
+			known.raise(kindCode, key, "members have signed the recovery %s, which your keeper would have refused: %s. %s", key, err, askMembers)
 		}
 	}
 	if now.votes == nil {
@@ -63,7 +63,7 @@ func (s *service) judgeRecovery(ctx context.Context, cl *client.Client, known *S
 	// Whoever has the service's key could add code in a recovery that never was.
 	for _, statement := range now.votes.Recoveries {
 		if !offer.AttestsJoinPolicy(was, statement) {
-			now.votes.Dispute(founding.GroupJoinPolicy, "no recovery that members have signed attests that")
+			now.votes.Dispute(founding.GroupJoinPolicy, "no recovery that members have signed explains the change")
 		}
 	}
 	return nil

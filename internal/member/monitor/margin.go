@@ -119,7 +119,7 @@ func (r *marginRecord) judgeFailure(now time.Time, failure error) MarginReport {
 	}
 	due := r.countFrom(now)
 	if due && !r.holds(causeLost) {
-		r.begin(kindMargin, causeUnknown, "the primary cannot be asked, so it is not known whether the service can lose a node. "+
+		r.begin(kindMargin, causeUnknown, "the primary cannot be reached, so it is not known whether the service would survive the loss of a node. "+
 			"Run synod status. If the service is healthy, pass --url for each node. The cause: "+failure.Error())
 	}
 	return MarginReport{Alerts: r.Alerts}
@@ -131,7 +131,7 @@ func (r *marginRecord) judge(now time.Time, view *seats.View) MarginReport {
 	out := MarginReport{Margin: &margin}
 	if margin > 0 || len(missing) == 0 || r.Nodes < 2 {
 		r.Since = time.Time{}
-		out.Ended = r.end(kindMargin, fmt.Sprintf("%d of %d nodes vote, and the service can lose %d", r.Nodes-len(missing), r.Nodes, margin))
+		out.Ended = r.end(kindMargin, fmt.Sprintf("%d of %d nodes vote, and the service would survive the loss of %d", r.Nodes-len(missing), r.Nodes, margin))
 	} else {
 		r.noteLoss(now, missing)
 	}
@@ -154,7 +154,7 @@ func (r *marginRecord) takeNodes(view *seats.View) []string {
 	// Without seats, the removal of a dead node leaves no trace in the view, and brings no margin back.
 	if len(view.Seats) == 0 && len(view.Voters) == nodesForMargin-1 && r.Nodes >= nodesForMargin {
 		r.Nodes = nodesForMargin
-		return append(view.Missing(), "a node has left, and no other votes in its place")
+		return append(view.Missing(), "a node has left, and no voting node has replaced it")
 	}
 	r.Nodes = len(view.Seats) + len(view.Seatless())
 	return view.Missing()
@@ -163,8 +163,8 @@ func (r *marginRecord) takeNodes(view *seats.View) []string {
 func (r *marginRecord) noteLoss(now time.Time, missing []string) {
 	due := r.countFrom(now)
 	if due {
-		r.begin(kindMargin, causeLost, "the next loss of a node costs the quorum: "+strings.Join(missing, "; ")+
-			". Ask the host to repair or replace the node, and restart no other until then")
+		r.begin(kindMargin, causeLost, "the service stops if one more node fails: "+strings.Join(missing, "; ")+
+			". Ask the host to repair or replace the node, and restart no other node until then")
 	}
 }
 

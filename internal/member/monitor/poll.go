@@ -62,7 +62,7 @@ func Open(cfg Config, dir Directory, unprovenAfter time.Duration) (*Monitor, err
 		if cfg.Keeper != nil {
 			user = "a running keeper"
 		}
-		return nil, hint.Add(fmt.Errorf("%s uses %s", user, dir), "end it, or pass another --dir")
+		return nil, hint.Add(fmt.Errorf("%s uses %s", user, dir), "stop that process, or pass another --dir")
 	}
 	if err != nil {
 		return nil, err
@@ -164,7 +164,7 @@ func (m *Monitor) noteResult(state *State, failure error) {
 		state.Failing = now
 	}
 	if max(now.Sub(state.Failing), time.Since(m.failing)) >= m.unprovenAfter {
-		state.raise(kindUnproven, "", "no node has proven the history since %s: %s", state.Failing.Format(time.RFC3339), failure)
+		state.raise(kindUnproven, "", "the service could not be verified since %s. Ask the operator why. The last error: %s", state.Failing.Format(time.RFC3339), failure)
 	}
 }
 
@@ -296,14 +296,16 @@ func (m *Monitor) raiseFor(state *State, url string, err error) error {
 	case broken && history.Fork != nil:
 		return errors.Join(err, m.raiseFork(state, url, history.Fork))
 	case broken && history.Kind == client.Rollback:
-		state.raise(kindRollback, "", "%s has lost committed transactions: its root at %s does not extend the known one at %s", url, history.Seen.TxID, history.Known.TxID)
+		state.raise(kindRollback, "", "%s has lost committed transactions: its ledger, at %s, lacks the verified transaction %s. Tell the other members",
+			url, history.Seen.TxID, history.Known.TxID)
 	case broken:
-		state.raise(kindRollback, string(history.Kind), "%s gives a wrong proof that its root at %s extends the known one at %s", url, history.Seen.TxID, history.Known.TxID)
+		state.raise(kindRollback, string(history.Kind), "%s has sent an invalid proof that its ledger, at %s, contains the verified transaction %s. Tell the other members",
+			url, history.Seen.TxID, history.Known.TxID)
 	case m.Keeper != nil && anybodyCauses(err):
 	case wrongIdentity && m.byMembers && slices.Contains(trustFileReasons, identity.Reason):
 		state.raiseForTrustFile(url, identity)
 	case wrongIdentity && identity.Reason != client.ReasonOtherService:
-		state.raise(kindIdentity, "", "%s does not prove the identity %s: %s", url, Fingerprint(state.Verified), identity.Message)
+		state.raise(kindIdentity, "", "%s could not prove that it belongs to the service %s: %s", url, Fingerprint(state.Verified), identity.Message)
 	case refused && !evidence.Unusable:
 		state.raise(kindEvidence, evidence.Reason, "%s: %s", url, evidence)
 	}
@@ -316,7 +318,7 @@ func (m *Monitor) raiseFork(state *State, url string, fork *receipt.Fork) error 
 		return nil
 	}
 	file := m.dir.path(fmt.Sprintf("fork-%s-%x.json", fork.Newer.TxID, fork.Newer.Root[:4]))
-	state.raise(kindFork, "", "%s shows another history: the service has signed %s and %s, which contradict each other. The evidence is in %s",
+	state.raise(kindFork, "", "%s shows a second history: the service has signed %s and %s, which contradict each other. Show the other members the proof in %s",
 		url, fork.Older.TxID, fork.Newer.TxID, file)
 	return wholefile.WriteJSON(file, fork)
 }

@@ -93,6 +93,7 @@ func (r *record) compareSeats(before *baseline, now *observation) {
 		if had || (now.votes != nil && slices.Contains(now.votes.Seated, s.HostID)) {
 			continue
 		}
-		r.raise(kindMembers, "seat "+string(s.HostID), "member %s has got the seat %.32q, and no signed vote explains that", words.ShortID(string(s.HostID)), s.Name)
+		r.raise(kindMembers, "seat "+string(s.HostID), "member %s now hosts the seat %.32q, but no signed vote explains that. %s",
+			words.ShortID(string(s.HostID)), s.Name, askMembers)
 	}
 }

@@ -79,5 +79,5 @@ func (now *observation) noteThreshold(seqno synod.SeqNo, threshold uint64) {
 }
 
 func (now *observation) weaken(seqno synod.SeqNo, how string) {
-	now.weakened.raise(kindSecrecy, fmt.Sprint(seqno, " ", how), "transaction %d has weakened secrecy: %s", seqno, how)
+	now.weakened.raise(kindSecrecy, fmt.Sprint(seqno, " ", how), "transaction %d has weakened the protection of private data: %s", seqno, how)
 }

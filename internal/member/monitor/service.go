@@ -149,7 +149,7 @@ func statementOf(ctx context.Context, cl *client.Client, a *founding.Anchor) (*f
 		return nil, err
 	}
 	if response.Current == nil || founding.Digest(response.Current.Statement) != a.Statement {
-		return nil, fmt.Errorf("%s does not show the founding statement of its anchor", cl.URL())
+		return nil, fmt.Errorf("%s does not show the founding statement that its committed state refers to", cl.URL())
 	}
 	return founding.Parse(response.Current.Statement)
 }

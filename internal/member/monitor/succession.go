@@ -22,7 +22,7 @@ var trustFileReasons = []string{client.ReasonNoSuccession, client.ReasonFloor, c
 func (r *record) raiseForTrustFile(url string, refusal *client.IdentityError) {
 	switch refusal.Reason {
 	case client.ReasonNoSuccession:
-		r.raise(kindIdentity, causeUnsigned+fingerprintOf(refusal.Certificate), "%s: %s. This alert ends when they have signed", url, refusal.Message)
+		r.raise(kindIdentity, causeUnsigned+fingerprintOf(refusal.Certificate), "%s: %s. This alert clears when the members have signed the new key", url, refusal.Message)
 	case client.ReasonFloor:
 		r.raise(kindRollback, "", "%s: %s", url, refusal.Message)
 	}
@@ -58,9 +58,10 @@ func (m *Monitor) noteRecovery(state *State, verified *client.State) {
 	switch {
 	case was == is:
 	case !m.byMembers:
-		state.raise(kindIdentity, is, "the service was recovered, as your pin or policy allows and without a loss up to %s: its fingerprint was %s, and is %s", upTo, was, is)
+		state.raise(kindIdentity, is, "the service was recovered, as your pin or policy allows, and has kept all transactions up to %s: its fingerprint was %s, and is now %s. %s",
+			upTo, was, is, askMembers)
 	default:
-		m.succession = fmt.Sprintf("the service was recovered, as your trust file allows and without a loss up to %s: its fingerprint was %s, and is %s", upTo, was, is)
+		m.succession = fmt.Sprintf("the service was recovered, as your trust file allows, and has kept all transactions up to %s: its fingerprint was %s, and is now %s", upTo, was, is)
 		state.withdraw(append([]string{is}, verified.Previous...))
 	}
 }

@@ -60,17 +60,17 @@ func (d Dir) AnchorFile(key string) string {
 func ReadAnchor(file string) (*founding.Anchor, error) {
 	text, err := textfile.Read(file)
 	if err != nil {
-		return nil, fmt.Errorf("read the anchor: %w", err)
+		return nil, fmt.Errorf("read the file with the last transaction that you have seen: %w", err)
 	}
 	a := &founding.Anchor{}
 	if err := textfile.UnmarshalUnique(text, a); err != nil {
-		return nil, fmt.Errorf("read the anchor %s: %w: restore the file, or remove it", file, err)
+		return nil, fmt.Errorf("read the file with the last transaction that you have seen, %s: %w: restore the file, or remove it", file, err)
 	}
 	if a.Version == 0 {
-		return nil, fmt.Errorf("%s is not an anchor: it has no version. Member commands save anchors in synod/anchors, below XDG_STATE_HOME or ~/.local/state", file)
+		return nil, fmt.Errorf("%s is not a file for --anchor: it has no version. Your commands save such files in synod/anchors, below XDG_STATE_HOME or ~/.local/state", file)
 	}
 	if a.Version != founding.AnchorVersion {
-		return nil, fmt.Errorf("the anchor %s has version %d, want %d: use the release that wrote it, or remove it", file, a.Version, founding.AnchorVersion)
+		return nil, fmt.Errorf("%s has version %d, want %d: use the release that wrote the file, or remove the file", file, a.Version, founding.AnchorVersion)
 	}
 	return a, nil
 }
@@ -132,7 +132,7 @@ func NotSaved(err error) string {
 		advice = ": " + conflict.Advice()
 	}
 	if errors.As(err, new(*fs.PathError)) || errors.Is(err, errNoDirectory) {
-		advice = ". A recovery needs it to show a cut ledger: set XDG_STATE_HOME to a directory that you can write"
+		advice = ". Without it, you cannot notice that a recovery loses transactions: set XDG_STATE_HOME to a directory that you can write"
 	}
-	return fmt.Sprintf("the anchor was not saved: %s%s", err, advice)
+	return fmt.Sprintf("the last transaction that you have seen was not saved: %s%s", err, advice)
 }

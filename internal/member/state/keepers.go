@@ -57,7 +57,7 @@ func (d Dir) KeeperAnchors(member synod.MemberID) ([]string, error) {
 			err = textfile.UnmarshalUnique(text, &note)
 		}
 		if err != nil {
-			return nil, fmt.Errorf("read %s: %w: remove the file, and pass your keeper's anchor with --anchor", file, err)
+			return nil, fmt.Errorf("read %s: %w: remove the file, and pass your keeper's anchor file with --anchor", file, err)
 		}
 		dirs = append(dirs, note.Anchors)
 	}

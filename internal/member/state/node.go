@@ -55,7 +55,7 @@ func watchFrom(ctx context.Context, cl *client.Client, path string, least synod.
 			return nil, err
 		}
 		if w.Root == nil || w.Root.TxID != w.Anchor.Committed || w.Anchor.ServiceKey != key {
-			return nil, fmt.Errorf("the anchor of %s is not that of its root and its identity", cl.URL())
+			return nil, fmt.Errorf("%s reports a committed state that does not match its signed root or its identity", cl.URL())
 		}
 		if w.Root.TxID.SeqNo >= least.SeqNo {
 			return w, verifyRoot(w.Root, cl.ServiceCertificate())

@@ -44,7 +44,7 @@ type Options struct {
 // noPolicy says why code is not compared.
 func (o *Options) noPolicy() string {
 	if o.Policy != nil {
-		return "the policy names no code"
+		return "the policy lists no allowed code"
 	}
 	return "no policy"
 }

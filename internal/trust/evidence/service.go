@@ -148,7 +148,8 @@ func (r *Result) certificate(node, service *x509.Certificate, known Trusted, o *
 		s.Result, s.Text, s.Hint = Failed, "this key did not sign the node's certificate", other
 	case !known.AllowExpired && OutOfDate(node, service, at) != nil:
 		s.Result, s.Hint = Failed, "members renew certificates with synod identity renew; --allow-expired accepts them"
-		s.Text = fmt.Sprintf("the node's certificate ended or ends on %s, the service's on %s", node.NotAfter.UTC().Format(time.DateOnly), service.NotAfter.UTC().Format(time.DateOnly))
+		s.Text = fmt.Sprintf("a certificate has expired, or is not valid yet: the node's is valid from %s to %s, and the service's until %s",
+			node.NotBefore.UTC().Format(time.DateOnly), node.NotAfter.UTC().Format(time.DateOnly), service.NotAfter.UTC().Format(time.DateOnly))
 	case o.Policy.ExcludesService(key):
 		s.Result, s.Text = Failed, "the policy names other keys in service_keys"
 		s.Hint = "check the address. A recovery changes the key: if you have checked the recovery, put the new key into service_keys"

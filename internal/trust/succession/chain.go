@@ -306,5 +306,5 @@ type FloorError struct{ LastKept, Floor synod.TxID }
 
 // Error names both transactions.
 func (e *FloorError) Error() string {
-	return fmt.Sprintf("the recovery has kept the ledger only up to %s, but the trust file's floor is %s", e.LastKept, e.Floor)
+	return fmt.Sprintf("the recovery has kept the ledger only up to %s, but the trust file requires transaction %s", e.LastKept, e.Floor)
 }

@@ -202,14 +202,14 @@ func TestHigherThresholdOutlivesAChangeOfMembers(t *testing.T) {
 func TestValidateNamesTheWrongField(t *testing.T) {
 	s, m := newParties(t, 2), newParties(t, 4)
 	for want, spoil := range map[string]func(*succession.Consortium){
-		"threshold is 2":       func(c *succession.Consortium) { c.Threshold = 2 },
-		"threshold is 5":       func(c *succession.Consortium) { c.Threshold = 5 },
-		"members has 0":        func(c *succession.Consortium) { c.Members = nil },
-		"a key twice":          func(c *succession.Consortium) { c.Members[1].Key = strings.ToUpper(c.Members[0].Key) },
-		"members[1].key":       func(c *succession.Consortium) { c.Members[1].Key = "ab" },
-		"floor is missing":     func(c *succession.Consortium) { c.Floor = nil },
-		"floor is not a root":  func(c *succession.Consortium) { c.Floor = s[1].root(100) },
-		"service_certificate:": func(c *succession.Consortium) { c.ServiceCertificate += s[1].CertPEM },
+		"threshold is 2":        func(c *succession.Consortium) { c.Threshold = 2 },
+		"threshold is 5":        func(c *succession.Consortium) { c.Threshold = 5 },
+		"members has 0":         func(c *succession.Consortium) { c.Members = nil },
+		"a key twice":           func(c *succession.Consortium) { c.Members[1].Key = strings.ToUpper(c.Members[0].Key) },
+		"members[1].key":        func(c *succession.Consortium) { c.Members[1].Key = "ab" },
+		`"floor" is missing`:    func(c *succession.Consortium) { c.Floor = nil },
+		`"floor" is not a root`: func(c *succession.Consortium) { c.Floor = s[1].root(100) },
+		"service_certificate:":  func(c *succession.Consortium) { c.ServiceCertificate += s[1].CertPEM },
 	} {
 		file := fileOf(s[0], m...)
 		err := file.Validate()

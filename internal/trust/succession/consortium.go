@@ -89,14 +89,14 @@ func (c *Consortium) Validate() error {
 		return fmt.Errorf("threshold is %d, want %d to %d: it must be more than half of the members", c.Threshold, least, len(c.Members))
 	}
 	if c.Floor == nil {
-		return errors.New("floor is missing")
+		return errors.New(`the field "floor" is missing`)
 	}
 	input := fmt.Appendf(nil, "%d %s%s %s%s", len(c.ServiceCertificate), c.ServiceCertificate, c.Floor.TxID, c.Floor.Root[:], c.Floor.Signature)
 	_, err = floors.Get(input, func() (struct{}, error) {
 		return struct{}{}, c.Floor.Verify(receipt.Options{ServiceCert: service.PEM()})
 	})
 	if err != nil {
-		return fmt.Errorf("floor is not a root that the key of service_certificate has signed: %w", err)
+		return fmt.Errorf(`the field "floor" is not a root that the key of service_certificate has signed: %w`, err)
 	}
 	return nil
 }

@@ -18,7 +18,7 @@ func (r *Report) followTrustFile(rec *Record, o Options) Options {
 	switch o.Identified.Fingerprint() {
 	case r.Fingerprint:
 	case "":
-		r.note("the history was not compared with the trust file's floor, %s. synod identity audit --policy does that at a node", policy.Consortium.Floor.TxID)
+		r.note("the history was not compared with transaction %s, which the trust file records. synod identity audit --policy does that at a node", policy.Consortium.Floor.TxID)
 	default:
 		r.fail("the address has led to two services, %s and %s: use the address of one node", o.Identified.Fingerprint(), r.Fingerprint)
 		return o

@@ -175,9 +175,9 @@ const (
 func (f *Floor) Describe() string {
 	switch f.Result {
 	case FloorContained:
-		return fmt.Sprintf("the ledger contains the trust file's floor, %s", f.TxID)
+		return fmt.Sprintf("the ledger contains transaction %s, which the trust file records", f.TxID)
 	case FloorNotReached:
-		return fmt.Sprintf("the files that were read end before the trust file's floor, %s: they are not the whole ledger, and were not compared with it", f.TxID)
+		return fmt.Sprintf("the files that were read end before transaction %s, which the trust file records: they are not the whole ledger, and were not compared with that transaction", f.TxID)
 	}
-	return fmt.Sprintf("the files that were read begin after the trust file's floor, %s, and were not compared with it", f.TxID)
+	return fmt.Sprintf("the files that were read begin after transaction %s, which the trust file records, and were not compared with that transaction", f.TxID)
 }

@@ -102,7 +102,7 @@ const words: Record<string, (c: Condition) => [text: string, to: string, action:
       ? ['Applications see the operator', 'upgrades', 'Upgrades']
       : ['Applications see the operator', 'members', 'Members'],
   SuccessionMissing: () => ['Members have not approved the recovery', 'recovery', 'Recovery'],
-  SurvivesReboot: () => ['A reboot would need people', 'recovery', 'Recovery'],
+  SurvivesReboot: () => ['A reboot would need a manual recovery', 'recovery', 'Recovery'],
   Stalled: () => ['The managed service cannot go on', 'nodes', 'Nodes'],
   JobsFailing: () => ['A job of the application fails', 'requests', 'Requests'],
   BatchesRefused: () => ['A batch of log lines was refused', 'metrics', 'Metrics'],

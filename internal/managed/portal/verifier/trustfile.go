@@ -113,7 +113,7 @@ func (in *fileWithCode) policy() (*evidence.Policy, error) {
 		return file, err
 	}
 	if !o.Policy.NamesCode() {
-		return nil, hint.Add(errors.New("the policy file names no code"), "write one with synod attest policy")
+		return nil, hint.Add(errors.New("the policy file lists no allowed code"), "write one with synod attest policy")
 	}
 	o.Policy.Service, o.Policy.Consortium = file.Service, file.Consortium
 	return o.Policy, nil

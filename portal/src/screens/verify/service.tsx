@@ -98,7 +98,7 @@ export function VerifyService({
           ) : (
             <VerdictBox kind={problem ? 'refused' : undefined}>
               <Panel tone={problem ? 'red' : undefined} title={problem ? 'Cannot audit the service' : 'Result'}>
-                <p>{problem || "The result says what is verified, and what is only the service's word."}</p>
+                <p>{problem || 'The result says what is verified, and what the service only reports.'}</p>
               </Panel>
             </VerdictBox>
           )}
@@ -217,7 +217,7 @@ export function Report({ r }: { r: AuditReport }) {
               ? 'present'
               : id.endorsed
                 ? `${id.first} to ${id.last}, ${r.compared ? 'endorsement verified' : 'endorsed by the present key'}`
-                : "not endorsed: only the service's word",
+                : 'not endorsed: reported by the service, and not verified',
           ])}
         />
       </Folded>
