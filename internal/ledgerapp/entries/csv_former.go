@@ -21,7 +21,7 @@ import (
 
 // formerPart is the start of a CSV file that release 0.4.0 has imported as other entries than the file gives now: it
 // changed line ends in cells, and repaired malformed rows. The same holds after a run that has set rows aside for want of
-// --encoding. A source's digest cannot say where one reading ends and the other begins.
+// --encoding, in any format. A source's digest cannot say where one reading ends and the other begins.
 // So that source stays as it is, and the rest of the file is imported like a file of its own.
 type formerPart struct {
 	records int
@@ -206,10 +206,15 @@ func (s sourceSearch) beganLiterally(ctx context.Context, o *ImportOptions, reco
 func (s sourceSearch) findReading(ctx context.Context, name string, o ImportOptions, logged []knownFile, read func(*ImportOptions) iter.Seq2[logfile.Record, error]) (*ImportOptions, error) {
 	s.log = o.Source
 	o.literal = true
+	if o.Encoding != "" { // the run that has set rows aside may have had OverlapKeep
+		for _, source := range logged {
+			s.add(source)
+		}
+	}
 	earlier := o
 	earlier.Encoding = "" // earlier releases lack it, and have set such rows aside
 	part, err := s.findFormerPart(ctx, &o, read(&earlier))
-	if err != nil || part.records > 0 {
+	if err != nil || part.records > 0 || o.Format != FormatCSV {
 		return o.after(name, part), err
 	}
 	literal, err := s.beganLiterally(ctx, &o, read(&o), logged)
@@ -221,9 +226,12 @@ func (s sourceSearch) findReading(ctx context.Context, name string, o ImportOpti
 	return &o, err
 }
 
-// loggedTables returns the newest sources of a log, if its files are CSV. Their names do not follow from their text.
-func (l *Ledger) loggedTables(ctx context.Context, o *ImportOptions, files int) ([]knownFile, error) {
-	if o.Format != FormatCSV || o.Overlap != OverlapKeep {
+// mayReadDifferently reports whether an earlier run can have made other entries of the same text.
+func (o *ImportOptions) mayReadDifferently() bool { return o.Format == FormatCSV || o.Encoding != "" }
+
+// loggedSources returns the newest sources of a log, if findReading needs them. Their names do not follow from their text.
+func (l *Ledger) loggedSources(ctx context.Context, o *ImportOptions, files int) ([]knownFile, error) {
+	if !o.mayReadDifferently() || o.Overlap != OverlapKeep {
 		return nil, nil
 	}
 	g, err := l.openLog(ctx, o, uint64(files)+strayFilesMax) //nolint:gosec // a length
@@ -235,7 +243,7 @@ func (l *Ledger) loggedTables(ctx context.Context, o *ImportOptions, files int) 
 
 // optionsForFile returns the options for the part of a file that the ledger may lack.
 func (l *Ledger) optionsForFile(ctx context.Context, file ImportFile, o ImportOptions, logged []knownFile) (*ImportOptions, error) {
-	if o.Format != FormatCSV {
+	if !o.mayReadDifferently() {
 		return &o, nil
 	}
 	s := sourceSearch{Ledger: l, names: runMax, found: func(uint64) {}}
@@ -264,7 +272,8 @@ func NewSpool() (f *os.File, remove func(), err error) {
 
 // optionsForPipe is optionsForFile for a pipe. It keeps what it reads in a temporary file, and returns the pipe from its start.
 func (l *Ledger) optionsForPipe(ctx context.Context, name string, pipe io.Reader, o ImportOptions) (_ *ImportOptions, _ io.Reader, remove func(), _ error) {
-	if o.Format != FormatCSV {
+	storesAll := o.Overlap == OverlapKeep && o.Format != FormatCSV // such a pipe continues no source, and must not wait for one
+	if storesAll || !o.mayReadDifferently() {
 		return &o, pipe, func() {}, nil
 	}
 	kept, remove, err := NewSpool()

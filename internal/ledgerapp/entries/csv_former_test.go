@@ -2,6 +2,7 @@ package entries
 
 import (
 	"context"
+	"fmt"
 	"io"
 	"path/filepath"
 	"slices"
@@ -103,26 +104,50 @@ func TestOpenPipeWithQuotedCellsAfterSpacesIsNotHeldBack(t *testing.T) {
 	}
 }
 
-// Release 0.5.0 could import a table in a code page only with --rejects.
+// Release 0.5.0 could import a file in a code page only with --rejects.
 func TestEncodingAfterRowsWereSetAsideStoresNoRowTwice(t *testing.T) {
-	const table, more = "a\nBern\nK\xf6ln\nGraz\n", "Z\xfcrich\nLinz\n"
+	const begun, more = "\"Bern\"\n\"K\xf6ln\"\n\"Graz\"\n", "\"Z\xfcrich\"\n\"Linz\"\n"
 	m := newMockLedger(t)
 	rejects := testkit.Must(OpenRejects(filepath.Join(t.TempDir(), "rejects.jsonl")))
 	defer func() { testkit.NoError(t, rejects.Close()) }()
-	withEncoding := ImportOptions{Format: FormatCSV, Encoding: "windows-1252"}
-	for want, first := range map[string]ImportOptions{
-		"Bern Graz Zürich Linz":      {Format: FormatCSV, Rejects: rejects},
-		"Bern Köln Graz Zürich Linz": withEncoding,
-	} {
-		u := m.user("ann").in(strconv.Itoa(len(want)))
-		testkit.NoError(t, u.run(first, 0, fileWith("t.csv", []byte(table), time.Time{})))
-		for _, text := range []string{table, table + more, table + more} {
-			testkit.NoError(t, u.run(withEncoding, 0, fileWith("t.csv", []byte(text), time.Time{})))
+	for format, header := range map[Format]string{FormatCSV: "a\n", FormatText: "\n", FormatJSONLines: "\n"} {
+		for _, way := range []string{"file", "keep", "source", "pipe"} {
+			for want, setAside := range map[string]bool{"Bern Graz Zürich Linz": true, "Bern Köln Graz Zürich Linz": false} {
+				u := m.user("ann").in(string(format) + way + strconv.FormatBool(setAside))
+				o := ImportOptions{Format: format, Encoding: "windows-1252", Overlap: map[string]Overlap{"keep": OverlapKeep}[way]}
+				if way == "source" {
+					o.Source, o.Overlap = u.collection, OverlapKeep
+				}
+				first := o
+				if setAside {
+					first.Encoding, first.Rejects = "", rejects
+				}
+				testkit.NoError(t, u.run(first, 0, fileWith("t", []byte(header+begun), time.Time{})))
+				for _, text := range []string{begun, begun + more, begun + more} {
+					if way == "pipe" {
+						testkit.Must(u.ledger.Follow(t.Context(), "pipe", strings.NewReader(header+text), u.options(o)))
+					} else {
+						testkit.NoError(t, u.run(o, 0, fileWith("t", []byte(header+text), time.Time{})))
+					}
+				}
+				stored, _ := u.stored()
+				got := strings.NewReplacer(`{"a":`, "", `}`, "", `"`, "").Replace(strings.Join(stored, " "))
+				if got != want || strings.Contains(u.warnings, "such as line 3") != setAside {
+					t.Errorf("%s: got %q with the warnings %q, want %q", u.collection, got, u.warnings, want)
+				}
+			}
 		}
-		stored, _ := u.stored()
-		got := strings.NewReplacer(`{"a":"`, "", `"}`, "").Replace(strings.Join(stored, " "))
-		if got != want || strings.Contains(u.warnings, "such as line 3") != (first.Rejects != nil) {
-			t.Errorf("got %q with the warnings %q, want %q", got, u.warnings, want)
+	}
+}
+
+func TestHeaderLineBelowTheEndIsReported(t *testing.T) {
+	const want = "ends before the header that --header-line names"
+	u := newMockLedger(t).user("ann").in("orders")
+	for _, finished := range []bool{false, true} {
+		u.warnings = ""
+		err := u.run(ImportOptions{Format: FormatCSV, HeaderLine: 9, Finished: finished}, 0, fileWith("t.csv", []byte("a\n1\n"), time.Time{}))
+		if (err != nil) != finished || !strings.Contains(fmt.Sprint(err, u.warnings), want) {
+			t.Errorf("with Finished %v: got %v and the warnings %q", finished, err, u.warnings)
 		}
 	}
 }

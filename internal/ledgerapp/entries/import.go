@@ -104,7 +104,7 @@ type ImportFile struct {
 // committed. Entries cannot be deleted, so it checks the lines of all files before it writes any.
 func (l *Ledger) Import(ctx context.Context, files []ImportFile, o ImportOptions, done func(Imported) error) error {
 	checked := make([]*importFile, len(files))
-	logged, err := l.loggedTables(ctx, &o, len(files))
+	logged, err := l.loggedSources(ctx, &o, len(files))
 	if err != nil {
 		return withAdvice(fmt.Errorf("nothing was imported: %w", err), "run the command again")
 	}

@@ -18,10 +18,13 @@ type CodePage = charmap.Charmap
 
 var withoutPunctuation = strings.NewReplacer("-", "", "_", "", " ", "")
 
+// usualNames turns the names that Python and iconv know into those of package charmap.
+var usualNames = strings.NewReplacer("cp", "windows", "latin10", "iso885916", "latin1", "iso88591", "latin2", "iso88592", "latin9", "iso885915")
+
 // FindCodePage returns the code page of Windows or ISO 8859 with a name, or nil for an empty name and for UTF-8.
 func FindCodePage(name string) (*CodePage, error) {
 	spell := func(name string) string { return withoutPunctuation.Replace(strings.ToLower(name)) }
-	want := spell(name)
+	want := usualNames.Replace(spell(name))
 	if want == "" || want == "utf8" {
 		return nil, nil //nolint:nilnil // no code page is needed
 	}

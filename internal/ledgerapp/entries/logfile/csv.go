@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"strings"
 )
 
@@ -73,6 +74,17 @@ func (q *quoting) step(c byte) (value, separates bool) {
 	separates = c == '\n' || c == '\r' || strings.IndexByte(q.separators, c) >= 0
 	q.begun, q.closing = !separates, false
 	return !separates, separates
+}
+
+var errNoHeader = errors.New("the text ends before the header that --header-line names")
+
+// next is row, but does not let a wrong number of the header's line pass for an empty table.
+func (t *table) next() (Record, error) {
+	r, err := t.row()
+	if errors.Is(err, io.EOF) && t.titleEnd > 0 && t.keys == nil {
+		return r, &UnfinishedError{Line: t.titleEnd, Reason: errNoHeader}
+	}
+	return r, err
 }
 
 func (t *table) row() (Record, error) {

@@ -111,7 +111,8 @@ type headerCheck struct {
 }
 
 var (
-	numeric = regexp.MustCompile(`^\s*[-+]?[.,]?[0-9][-+0-9.,:/ eETZ%]*$`) // also a date or a time
+	numeric = regexp.MustCompile(`^\s*[-+]?[.,]?[0-9][-+0-9.,:/ eETZ%]*$`)         // also a date or a time
+	amount  = regexp.MustCompile(`^\s*[-+]?(\p{Sc}\s*|[A-Z]{3} )?[-+]?[.,]?[0-9]`) // also with a currency or a unit
 	year    = regexp.MustCompile(`^(19|20)[0-9]{2}$`)
 	unit    = regexp.MustCompile(`^\s*(\([^0-9].*\)|\[[^0-9"{[].*\])\s*$`)
 )
@@ -155,6 +156,9 @@ func (t *table) checkHeader(r *Record, row []byte) error {
 		return nil
 	}
 	t.first, t.firstLine = values, r.Line
+	if t.isBelowTitle(r.Line, row, values) {
+		r.Warning = fmt.Sprintf("line %d is taken for the header, but looks like a title, and line %d like the header: %s", t.headerLine, r.Line, headerAdvice(r.Line))
+	}
 	_, err := checkQuoting(t.header, t.headerQuoting(), t.headerLine)
 	switch {
 	case err != nil:
@@ -166,6 +170,16 @@ func (t *table) checkHeader(r *Record, row []byte) error {
 		return nil
 	}
 	return &FormatError{err}
+}
+
+// isBelowTitle reports whether the first row could be a header, and the line above it is set apart by a blank line, or
+// has the spaces of a sentence. A title with a comma can have as many cells as the table, so nothing is certain.
+func (t *table) isBelowTitle(line int, row []byte, values []string) bool {
+	if t.titleEnd > 0 || len(values) == 0 || slices.Contains(values, "") || slices.ContainsFunc(values, amount.MatchString) {
+		return false
+	}
+	apart := line > t.headerLine+countBreaks(t.header)+1
+	return apart || (t.spaced && !isSpaced(row, t.separator))
 }
 
 // hasOtherSeparator reports whether a row has a separator, although the header has none.
@@ -201,7 +215,7 @@ func continuesHeader(header, row []string) bool {
 
 // isAboveNumbers reports whether a row has no number, but has text above one in the next row.
 func isAboveNumbers(row, next []string) bool {
-	if len(row) != len(next) || slices.ContainsFunc(row, numeric.MatchString) {
+	if len(row) != len(next) || slices.ContainsFunc(row, amount.MatchString) {
 		return false
 	}
 	for i, value := range row {

@@ -80,7 +80,7 @@ func Records(r io.Reader, o Options) iter.Seq2[Record, error] {
 		s := &scanner{in: in, converted: converted, finished: o.Finished, codePage: o.CodePage, line: 1, record: Record{Line: 1}}
 		t := &table{scanner: s, literal: o.Literal, titleEnd: o.HeaderLine}
 		next := map[Format]func() (Record, error){
-			JSONLines: s.jsonLine, Text: s.textLine, CSV: t.row, JSONArray: (&array{scanner: s}).element,
+			JSONLines: s.jsonLine, Text: s.textLine, CSV: t.next, JSONArray: (&array{scanner: s}).element,
 		}[o.Format]
 		for err == nil {
 			var record Record
