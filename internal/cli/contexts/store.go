@@ -164,7 +164,7 @@ func (s Store) Change(ctx context.Context, change func(*File) error) error {
 
 func (s Store) lock(ctx context.Context) (*os.File, error) {
 	if s.dir == "" {
-		return nil, hint.Add(errors.New("there is no directory for contexts"), "set HOME or XDG_STATE_HOME to an absolute path")
+		return nil, hint.Add(errors.New("there is no directory for contexts"), "set HOME to a directory that exists, or XDG_STATE_HOME to an absolute path")
 	}
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()

@@ -33,7 +33,7 @@ func Open(d state.Dir) Store {
 // CheckWritable returns an error if a session could not be saved. People should learn that before they sign in.
 func (st Store) CheckWritable() error {
 	if st.dir == "" {
-		return hint.Add(errors.New("there is no directory in which to keep the sign-in"), "set HOME or XDG_STATE_HOME")
+		return hint.Add(errors.New("there is no directory in which to keep the sign-in"), "set HOME to a directory that exists, or XDG_STATE_HOME to an absolute path")
 	}
 	return wholefile.MkdirAll(st.dir, 0o700)
 }

@@ -265,6 +265,11 @@ func (s *Server) checkCertificates(context.Context) Finding {
 		return certificateLife(pair.Leaf, "the server's certificate", "renew it; the server loads the new file automatically")
 	}
 	if _, err := os.Stat(s.path("ca.pem")); errors.Is(err, fs.ErrNotExist) {
+		_, err = os.Stat(s.path("server.db"))
+		if err == nil { // only a server with tls.certificate starts without making a CA
+			return warning("if the server runs with --config, pass the same file here: without it, these checks are of the default settings",
+				"%s has been used, but has no CA, and tls.certificate is not set", s.Data)
+		}
 		return ok("a CA will be created at the first start")
 	}
 	ca, err := credentials.ReadAuthority(s.Data, time.Now)

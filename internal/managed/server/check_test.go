@@ -41,3 +41,16 @@ func TestDoctorFindsTheServerAtItsListenAddress(t *testing.T) {
 		t.Errorf("got %+v, want ok", got)
 	}
 }
+
+func TestDoctorAsksForTheConfigurationOfAUsedDirectoryWithoutACA(t *testing.T) {
+	s := &Server{Options: Options{Data: t.TempDir()}}
+	if got := s.checkCertificates(t.Context()); got.Result != "ok" {
+		t.Errorf("got %+v for a new directory, want ok", got)
+	}
+	if err := os.WriteFile(s.path("server.db"), nil, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if got := s.checkCertificates(t.Context()); got.Result != "warning" || !strings.Contains(got.Hint, "--config") {
+		t.Errorf("got %+v, want a warning that names --config", got)
+	}
+}
