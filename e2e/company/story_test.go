@@ -83,7 +83,7 @@ func (s *story) bobSignsInAndIsRefused() {
 	s.bob.run(browse("bob", link, code))
 	s.bob.await("login", "exit code 0")
 	refusal := s.bob.exits(refused, s.prepareBank(s.bob))
-	find(s.t, refusal, "Ask an owner .* to give bob@example.com the role")
+	find(s.t, refusal, "Ask an owner .* to give bob@example.com the role operator")
 }
 
 func (s *story) aliceSignsIn() {
@@ -117,6 +117,7 @@ func (s *story) carolJoins() {
 	}
 
 	s.alice.send(s.carol, "trust.json")
+	find(s.t, accepted, "synod context create bank --url "+bank+" --policy trust.json --as carol")
 	s.carol.run(vote.shows(s.t, "synod context create bank --url https://node0:8000 --policy trust.json --as carol", "https://node0:8000", bank))
 	find(s.t, s.carol.run(vote.shows(s.t, "synod network join")), "is active")
 }

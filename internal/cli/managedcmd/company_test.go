@@ -241,6 +241,10 @@ func (p *person) run(line string) (string, error) {
 	env.Stdout, env.Stderr = out, out
 	root := &cobra.Command{SilenceErrors: true, SilenceUsage: true}
 	root.AddCommand(NewLogin(env), NewLogout(env), newNetworkList(env))
+	noActivation := func(env *command.Env, c *cobra.Command, _ func() []string) *command.Printer {
+		return command.NewPrinter(env, c)
+	}
+	root.AddCommand(NewNetwork(env, noActivation), NewBackup(env), NewOperation(env), NewUpgrade(env))
 	root.SetArgs(strings.Fields(line))
 	ctx, cancel := context.WithTimeout(p.t.Context(), time.Minute)
 	defer cancel()

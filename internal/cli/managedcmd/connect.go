@@ -39,7 +39,7 @@ func (n *control) connect(use tokenUse) (*armclient.Client, error) {
 
 // connection decides which address a command calls, which CAs it accepts there, and which token it sends.
 func (n *control) connection(use tokenUse) (armclient.Config, error) {
-	cfg := armclient.Config{URL: n.address(), APIVersion: azure.OwnVersion}
+	cfg := armclient.Config{URL: n.address(), APIVersion: azure.OwnVersion, Role: roleFor(n.cmd)}
 	cfg.Warn = func(text string) { command.Warn(n.env, "the server says: %.300s", text) }
 	var err error
 	var localToken string

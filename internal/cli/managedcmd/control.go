@@ -24,6 +24,7 @@ import (
 // control is how a command reaches a managed service.
 type control struct {
 	env                      *command.Env
+	cmd                      *cobra.Command // nil if no flags name the server
 	data, url, ca, tokenFile string
 	subscription, group      string
 	timeout                  time.Duration
@@ -44,7 +45,7 @@ const serverCAHelp = "CA certificate of the server, PEM, unless this machine tru
 // newControl adds the flags that name a managed service.
 func newControl(env *command.Env, c *cobra.Command) *control {
 	f := c.Flags()
-	n := &control{env: env, timeoutGiven: func() bool { return f.Changed("timeout") || f.Changed("timeout-seconds") }}
+	n := &control{env: env, cmd: c, timeoutGiven: func() bool { return f.Changed("timeout") || f.Changed("timeout-seconds") }}
 	f.StringVar(&n.data, "data", command.ServerData(env), "the server's data directory, with the CA certificate and token that are used by default (SYNOD_SERVER_DATA)")
 	f.StringVar(&n.url, "server", env.Getenv("SYNOD_SERVER"), "address of the managed service (default: the server of --data) (SYNOD_SERVER)")
 	f.StringVar(&n.ca, "server-ca", env.Getenv("SYNOD_SERVER_CA"), serverCAHelp)

@@ -120,7 +120,7 @@ func readOffer(ctx context.Context, cl *armclient.Client) (offer api.Login, err 
 // confirm shows what the server has chosen. A hostile server could name the client of another application,
 // and a browser that is signed in already would give it a token for that application without any question.
 func (s *signIn) confirm(cmd *cobra.Command, offer api.Login, store login.Store) error {
-	fmt.Fprintf(s.env.Stderr, "server  %s\nissuer  %s\nclient  %s\nscopes  %s\n", s.address(), offer.Issuer, offer.ClientID, strings.Join(offer.Scopes, " "))
+	fmt.Fprintf(s.env.Stderr, "server  %s\nissuer  %s\nclient  %s\nscopes  %s\n", s.address(), offer.Issuer, offer.ClientID, login.DescribeScopes(offer))
 	sharing := store.Sharing(s.address(), offer.Issuer, offer.ClientID)
 	for _, other := range sharing {
 		command.Warn(s.env, "your sign-in for %s has the same issuer and client, so this server could act as you there. Continue only if the same people run both servers", other)

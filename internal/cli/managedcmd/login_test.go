@@ -300,3 +300,21 @@ func TestContextOfASignInNamesNoDirectoryOfAnotherServer(t *testing.T) {
 		}
 	}
 }
+
+func TestLoginShowsEachScopeThatItAsksFor(t *testing.T) {
+	c := newCompany(t)
+	_, shown, _ := strings.Cut(testkit.Must(c.employee(t).run("login")), "\nscopes  ")
+	shown, _, _ = strings.Cut(shown, "\n")
+	var asked string
+	c.issuer.locked(func() { asked = c.issuer.grant.Get("scope") })
+	for _, scope := range append(strings.Fields(asked), "offline_access") {
+		if !strings.Contains(shown, scope) {
+			t.Errorf("the confirmation %q lacks the scope %s", shown, scope)
+		}
+	}
+}
+
+func TestLoginWithAHomeThatDoesNotExist(t *testing.T) {
+	p := newPerson(t, map[string]string{"XDG_STATE_HOME": "", "HOME": filepath.Join(t.TempDir(), "gone")})
+	p.fails("login", "set HOME to a directory that exists")
+}

@@ -1,6 +1,7 @@
 package managedcmd
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -12,6 +13,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"synod/internal/base/hint"
+	"synod/internal/base/printable"
 	"synod/internal/cli/command"
 	"synod/internal/managed/armclient"
 	"synod/internal/managed/azure"
@@ -63,7 +65,7 @@ or your flags name. That needs no managed service.`,
 		keys, made, err := n.signInWithKey(cmd.Context(), *as, link.Fragment)
 		refused, ok := errors.AsType[*armclient.Error](err)
 		if ok && refused.Code == azure.CodeInvitationAccepted {
-			return hint.Add(err, "if you have accepted it, finish joining after the members' vote, without the link: synod network join --as "+hint.Quote(*as))
+			return hint.Add(err, "if you have accepted it, "+stepsToFinish(portal.KeyCode{}, *as))
 		}
 		if err != nil {
 			return err
@@ -77,10 +79,28 @@ or your flags name. That needs no managed service.`,
 		code := keys.CheckCode()
 		err = p.Brief().Line(map[string]any{"memberId": keys.ID(), "checkCode": code, "checkWords": command.CheckWords(code), "recovery": made.Recovery, "url": address},
 			"accepted as %.100q, %s a recovery share\nnew key     %s\ncheck code  %s\nportal      %s", made.Name, share, string(keys.ID()), env.CheckCode(code), address)
-		fmt.Fprintf(env.Stderr, "next: read the check code to the person who invited you. After the members' vote, finish joining without the link: synod network join --as %s\n", hint.Quote(*as))
+		fmt.Fprintf(env.Stderr, "next: read the check code to the person who invited you, and %s\n", stepsToFinish(made, *as))
 		return err
 	}
 	return c
+}
+
+// stepsToFinish names the commands that follow the link. The server may tell the network's address, but not whom to
+// trust there: the trust file must come from a member. A server of release 0.5.0 tells neither name nor address.
+func stepsToFinish(made portal.KeyCode, as string) string {
+	wanted := "the network's trust file, trust.json"
+	if made.AppURI == "" {
+		wanted = "the network's ADDRESS and its trust file, trust.json"
+	}
+	name, address := cmp.Or(made.Network, "NAME"), cmp.Or(made.AppURI, "ADDRESS")
+	return fmt.Sprintf("ask a member for %s. After the members' vote, finish joining without the link: "+
+		"synod context create %s --url %s --policy trust.json --as %s && synod network join --context %[2]s",
+		wanted, quoteForeign(name), quoteForeign(address), hint.Quote(as))
+}
+
+// quoteForeign makes one word of a command from a server's text.
+func quoteForeign(text string) string {
+	return hint.Quote(printable.OneLine(fmt.Sprintf("%.300s", strings.TrimLeft(text, "-"))))
 }
 
 // flagForFinishing returns a flag that the user has passed, and that only the activation reads, or "".

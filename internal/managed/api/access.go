@@ -44,6 +44,10 @@ type TokenRenewal struct {
 // HeaderWarning is the header with which the server announces the end of the caller's access token or client certificate.
 const HeaderWarning = "x-synod-warning"
 
+// HeaderRole names the role that the caller needs for its whole task. A request that is refused then asks for
+// that role. The header allows nothing.
+const HeaderRole = "x-synod-role"
+
 // HeaderLogin is in a response with status 401 if the server offers a Login.
 const HeaderLogin = "x-synod-login"
 

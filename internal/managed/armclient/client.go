@@ -38,6 +38,7 @@ type Config struct {
 	Token      string // sent as a bearer token; "" for none
 	APIVersion string // for calls without their own
 	Origin     string // sent as the header Origin, which the portal needs of a call without a token
+	Role       string // sent as api.HeaderRole; "" for none
 
 	// CurrentToken, if set, returns the token for each request that has no other.
 	CurrentToken func(context.Context) (string, error)
@@ -192,6 +193,9 @@ func (c *Client) Do(ctx context.Context, call Call, out any) (*Response, error) 
 	}
 	if c.cfg.Origin != "" {
 		req.Header.Set("Origin", c.cfg.Origin)
+	}
+	if c.cfg.Role != "" {
+		req.Header.Set(api.HeaderRole, c.cfg.Role)
 	}
 	var sent atomic.Bool // read while the transport may still write
 	resp, err := c.http.Do(req.WithContext(httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{WroteHeaders: func() { sent.Store(true) }})))

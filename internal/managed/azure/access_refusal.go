@@ -28,6 +28,10 @@ func refusal(p Principal, roles []model.RoleAssignment, right model.Right, actio
 		return nil
 	}
 	need := rolesWith(right)
+	role := need[0]
+	if slices.Contains(need, p.needs) { // somebody who asked for less would be refused again at the next step
+		role = p.needs
+	}
 	where := " " + scopeWords(scope)
 	if right == model.Anywhere {
 		where = ""
@@ -37,13 +41,13 @@ func refusal(p Principal, roles []model.RoleAssignment, right model.Right, actio
 		has = "Your roles do not allow this."
 	}
 	ask := fmt.Sprintf("Ask an owner of this managed service to give %s the role %s%s, which lets you %s.",
-		p.spoken(), need[0], where, roleWords[need[0]])
+		p.spoken(), role, where, roleWords[role])
 	remedy := fmt.Sprintf("An owner can assign it in the portal, under People and access, or with: synod server roles add %s %s --scope %s",
-		shellWord(p.nameToGive()), need[0], scope)
+		shellWord(p.nameToGive()), role, scope)
 	target := p.nameToGive()
 	if t := p.token; t != nil {
 		ask = fmt.Sprintf("This needs the role %s%s. The token is limited to %s %s, and to the roles that its owner has now.",
-			need[0], where, t.Role, scopeWords(t.Scope))
+			role, where, t.Role, scopeWords(t.Scope))
 		remedy = "A token cannot be given a role."
 		target = ""
 	}

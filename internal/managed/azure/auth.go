@@ -30,6 +30,7 @@ type Principal struct {
 
 	all   bool               // may do everything, because the static token is in the server's own data directory
 	token *model.AccessToken // limits the roles; nil without an access token
+	needs string             // the value of api.HeaderRole, which the caller has chosen; only for messages
 }
 
 func (p Principal) names() []string { return append([]string{p.Name}, p.Others...) }

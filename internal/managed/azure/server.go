@@ -221,6 +221,7 @@ func (s *Server) allow(c *call) error {
 	if slices.Contains(membersMay, c.route.action) {
 		right = model.Govern
 	}
+	c.principal.needs = c.r.Header.Get(api.HeaderRole)
 	return s.Allow(c.r.Context(), c.principal, right, c.route.action, scope(c.params))
 }
 

@@ -115,6 +115,16 @@ func Discover(ctx context.Context, server string, offer api.Login, authority []b
 	return i, nil
 }
 
+// DescribeScopes says what a sign-in asks for. The issuer gets no request before the user has confirmed it,
+// so nobody knows yet whether it offers a refresh token.
+func DescribeScopes(offer api.Login) string {
+	text := strings.Join(scopesFor(offer.Scopes, nil), " ")
+	if !slices.Contains(offer.Scopes, scopeOffline) {
+		text += ", and " + scopeOffline + " (a lasting sign-in) if the issuer offers it"
+	}
+	return text
+}
+
 func scopesFor(offered, supported []string) []string {
 	scopes := slices.Clone(offered)
 	if !slices.Contains(scopes, "openid") {

@@ -5,6 +5,7 @@ import (
 	"crypto/rand"
 	"crypto/sha256"
 	"net/http"
+	"path"
 	"time"
 
 	"synod/internal/base/redact"
@@ -20,6 +21,10 @@ type KeyCode struct {
 	Code     string `json:"code"`
 	Name     string `json:"name"`     // of the key's invitation
 	Recovery bool   `json:"recovery"` // that invitation is for a member with a share
+
+	// These two are of the network whose invitation the key has just accepted.
+	Network string `json:"network,omitempty"` // its name
+	AppURI  string `json:"appUri,omitempty"`
 }
 
 // waitingCode is a KeyCode that nobody has used yet.
@@ -43,6 +48,11 @@ func (p *Portal) makeKeyCode(w http.ResponseWriter, r *http.Request) (*KeyCode, 
 			return err
 		}
 		made = &KeyCode{Code: rand.Text(), Name: i.Name, Recovery: i.Recovery}
+		if in.Invitation != "" {
+			made.Network = path.Base(i.Network)
+			n, _ := p.c.Store.NetworkNamed(r.Context(), made.Network) //nolint:errcheck // the link is spent, and a member can tell the address
+			made.AppURI = n.Status.AppURI
+		}
 		p.keyCodes.Store(who.Name, &waitingCode{sha256.Sum256([]byte(made.Code)), p.c.Now().Add(codeLife), who, i.Name})
 		return nil
 	})
