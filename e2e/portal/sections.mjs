@@ -55,6 +55,7 @@ export async function hardware(s, propose) {
   propose('add_tdx_measurement', { measurement })
   await goTo(s.page, 'Proposals')
   await main.getByRole('link', { name: /TDX/ }).click()
+  await main.getByText('Details', { exact: true }).click() // the proposal has passed, so its arguments are folded
   await main.getByText(measurement).filter({ visible: true }).first().waitFor()
   await goTo(s.page, 'Proposals')
   await main.getByRole('link', { name: 'New proposal' }).click()
