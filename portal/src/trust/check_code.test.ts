@@ -24,16 +24,16 @@ test('the second line has 96 bits of the fingerprint', () => {
   expect(serviceCode('0123456789abcdef'.repeat(4))).toBe('0123 4567 89ab cdef 0123 4567')
 })
 
-test('words are shown, digits are folded, and neither is translated', () => {
+test('words come first, digits follow, and neither is translated', () => {
   const code = createElement(CheckCode, { keys: '274e 9e71', service: '0123456789abcdef'.repeat(4) })
-  const [shown, folded] = renderToStaticMarkup(code).split('<details>')
+  const [shown, digits] = renderToStaticMarkup(code).split('In digits')
   const untranslated = [...shown!.matchAll(/translate="no"[^>]*>(.*?)<\/p>/g)]
   expect(untranslated.map(([, words]) => words)).toEqual([
     'chef insane ordinary',
     'abuse boss fly battle rubber wasp afraid hamster grow',
   ])
   expect(shown).not.toContain('274e')
-  expect(folded).toMatch(/translate="no".*>274e 9e71<.*>0123 4567 89ab cdef 0123 4567</)
+  expect(digits).toMatch(/translate="no".*>274e 9e71<.*>0123 4567 89ab cdef 0123 4567</)
 })
 
 test('a service that admits a key is not compared for that', async () => {
