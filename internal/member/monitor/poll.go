@@ -164,7 +164,7 @@ func (m *Monitor) noteResult(state *State, failure error) {
 		state.Failing = now
 	}
 	if max(now.Sub(state.Failing), time.Since(m.failing)) >= m.unprovenAfter {
-		state.raise(kindUnproven, "", "the service could not be verified since %s. Ask the operator why. The last error: %s", state.Failing.Format(time.RFC3339), failure)
+		state.raise(kindUnproven, "", "no node has proven the service's history since %s. Ask the operator why. The last error: %s", state.Failing.Format(time.RFC3339), failure)
 	}
 }
 
@@ -296,10 +296,10 @@ func (m *Monitor) raiseFor(state *State, url string, err error) error {
 	case broken && history.Fork != nil:
 		return errors.Join(err, m.raiseFork(state, url, history.Fork))
 	case broken && history.Kind == client.Rollback:
-		state.raise(kindRollback, "", "%s has lost committed transactions: its ledger, at %s, lacks the verified transaction %s. Tell the other members",
+		state.raise(kindRollback, "", "%s has lost committed transactions: its ledger, at %s, lacks the known transaction %s. Tell the other members",
 			url, history.Seen.TxID, history.Known.TxID)
 	case broken:
-		state.raise(kindRollback, string(history.Kind), "%s has sent an invalid proof that its ledger, at %s, contains the verified transaction %s. Tell the other members",
+		state.raise(kindRollback, string(history.Kind), "%s has sent an invalid proof that its ledger, at %s, contains the known transaction %s. Tell the other members",
 			url, history.Seen.TxID, history.Known.TxID)
 	case m.Keeper != nil && anybodyCauses(err):
 	case wrongIdentity && m.byMembers && slices.Contains(trustFileReasons, identity.Reason):
