@@ -38,7 +38,7 @@ var (
 
 	// inModule matches the packages of the standard library that run on Go's module.
 	inModule = regexp.MustCompile(`^crypto($|/(internal/|x509)|` +
-		`/(aes|cipher|ecdh|ecdsa|ed25519|elliptic|fips140|hkdf|hmac|mlkem|pbkdf2|rand|rsa|sha256|sha3|sha512|subtle|tls)\b)`)
+		`/(aes|cipher|ecdh|ecdsa|ed25519|elliptic|fips140|hkdf|hmac|mldsa|mlkem|pbkdf2|rand|rsa|sha256|sha3|sha512|subtle|tls)\b)`)
 
 	// onlyUse matches the imports of a library that only draws random numbers, handles certificates or opens connections.
 	onlyUse = regexp.MustCompile(`^crypto($|/(rand|tls|x509))`)
