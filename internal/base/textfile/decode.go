@@ -107,7 +107,12 @@ func fromUTF16(b []byte) ([]byte, error) {
 // Position returns the line and column of a byte in a UTF-8 text, counted from 1. The
 // column counts characters, without a byte-order mark. Lines end with LF, CR LF or CR.
 func Position(text []byte, offset int) (line, column int) {
-	before := bytes.TrimPrefix(text[:min(max(offset, 0), len(text))], []byte(mark))
+	offset = min(max(offset, 0), len(text))
+	// Since Go 1.27, the offset of an error in JSON can be that of a character's last byte.
+	for offset > 0 && offset < len(text) && !utf8.RuneStart(text[offset]) {
+		offset--
+	}
+	before := bytes.TrimPrefix(text[:offset], []byte(mark))
 	before = bytes.ReplaceAll(before, []byte("\r\n"), []byte("\n"))
 	start := bytes.LastIndexAny(before, "\r\n") + 1
 	line = 1 + bytes.Count(before, []byte("\n")) + bytes.Count(before, []byte("\r"))

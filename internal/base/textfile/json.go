@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"regexp"
 	"strconv"
 	"strings"
 	"unicode/utf16"
@@ -39,6 +40,15 @@ func Locate(text []byte, err error) error {
 		return fmt.Errorf("line %d, column %d: %w", line, column, err)
 	}
 	return err
+}
+
+// notAKey matches the name of an embedded Go struct, and an index. Keys in JSON begin in lower case.
+var notAKey = regexp.MustCompile(`\b[A-Z]\w*\.|(^|\.)\d+\b`)
+
+// FieldOf returns the keys that lead to a value with the wrong type, with dots between them. e.Field also names
+// embedded structs, and since Go 1.27 the positions in lists.
+func FieldOf(e *json.UnmarshalTypeError) string {
+	return strings.TrimPrefix(notAKey.ReplaceAllString(e.Field, ""), ".")
 }
 
 // syntaxError is a fault in JSON in words that name the whole character.

@@ -63,7 +63,7 @@ func parseRequest(text []byte, out *networkResource) (err error) {
 			reflect.String: "text in quotes", reflect.Int: "a whole number without quotes or leading zeros",
 			reflect.Bool: "true or false", reflect.Slice: "a list",
 		}[wrong.Type.Kind()]
-		return fmt.Errorf("%s: found %s, want %s", cmp.Or(api.FieldOf(wrong), "the request"), wrong.Value, cmp.Or(want, "keys with values"))
+		return fmt.Errorf("%s: found %s, want %s", cmp.Or(textfile.FieldOf(wrong), "the request"), wrong.Value, cmp.Or(want, "keys with values"))
 	}
 	if api.Value(out.Properties.CertificateDays) == 0 { // in a file, 0 is the default
 		out.Properties.CertificateDays = nil

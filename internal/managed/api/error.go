@@ -1,10 +1,8 @@
 package api
 
 import (
-	"encoding/json"
 	"fmt"
 	"net/http"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -58,12 +56,6 @@ func (f *Faults) Err() error {
 	}
 	return e
 }
-
-// embedded matches the name of an embedded Go struct. Keys in JSON begin in lower case.
-var embedded = regexp.MustCompile(`\b[A-Z]\w*\.`)
-
-// FieldOf returns the JSON path of a value with the wrong type. e.Field also names embedded structs.
-func FieldOf(e *json.UnmarshalTypeError) string { return embedded.ReplaceAllString(e.Field, "") }
 
 // Codes of errors that clients act on. Package azure has the others.
 const (

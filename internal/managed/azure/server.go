@@ -346,13 +346,14 @@ func decodeJSON(body []byte, v any) error {
 
 // wrongType returns an error that names the required JSON type.
 func wrongType(e *json.UnmarshalTypeError) error {
-	field := api.FieldOf(e)
+	field := textfile.FieldOf(e)
 	what := "The request body"
 	if field != "" {
 		what = fmt.Sprintf("The property %q", field)
 	}
-	if field == "tags" && e.Type.Kind() == reflect.String {
-		what = "Each value in tags"
+	first, _, _ := strings.Cut(field, ".") // since Go 1.27, the tag's name follows
+	if first == "tags" && e.Type.Kind() == reflect.String {
+		field, what = first, "Each value in tags"
 	}
 	want, found := jsonName(e.Type.Kind()), jsonWords[e.Value]
 	if found == "" { // e.Value also has the value, such as "number 3.5"

@@ -135,7 +135,8 @@ func ParsePolicy(b []byte) (*Policy, error) {
 	wrong, isWrongType := errors.AsType[*json.UnmarshalTypeError](err)
 	if isWrongType {
 		line, column := textfile.Position(text, int(wrong.Offset))
-		field := wrong.Field[strings.LastIndexByte(wrong.Field, '.')+1:]
+		path := textfile.FieldOf(wrong)
+		field := path[strings.LastIndexByte(path, '.')+1:]
 		err = fmt.Errorf("line %d, column %d: %s cannot have a JSON %s here", line, column, field, wrong.Value)
 	}
 	if err != nil {
