@@ -6,13 +6,13 @@ import (
 	"io"
 	"net/http"
 	"net/netip"
-	"net/url"
 	"slices"
 	"strings"
 	"sync"
 	"time"
 
 	"synod/internal/crypto/identity"
+	"synod/internal/managed/armclient"
 	"synod/internal/managed/model"
 	"synod/internal/net/transport"
 	"synod/internal/verify/audit"
@@ -80,20 +80,11 @@ func (p *Portal) mayAudit(r *http.Request, n model.Network) bool {
 	}
 	from, _ := netip.ParseAddrPort(r.RemoteAddr)
 	proxied := r.Header.Get("Forwarded") != "" || r.Header.Get("X-Forwarded-For") != ""
-	if from.Addr().IsLoopback() && !proxied && onLoopback(p.c.URL) && onLoopback("https://"+r.Host) {
+	if from.Addr().IsLoopback() && !proxied && armclient.IsLoopback(p.c.URL) && armclient.IsLoopback("https://"+r.Host) {
 		return true
 	}
 	s, err := p.sessionOf(r)
 	return err == nil && p.c.ARM.Allow(r.Context(), s.who, model.Read, actionRead, n.ID.ResourceID()) == nil
-}
-
-func onLoopback(address string) bool {
-	u, err := url.Parse(address)
-	if err != nil {
-		return false
-	}
-	ip, _ := netip.ParseAddr(u.Hostname())
-	return ip.IsLoopback() || u.Hostname() == "localhost"
 }
 
 // recordOf returns a recent result, or collects one.
