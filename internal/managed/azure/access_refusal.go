@@ -3,10 +3,10 @@ package azure
 import (
 	"fmt"
 	"net/http"
-	"regexp"
 	"slices"
 	"strings"
 
+	"synod/internal/base/hint"
 	"synod/internal/managed/model"
 )
 
@@ -42,8 +42,9 @@ func refusal(p Principal, roles []model.RoleAssignment, right model.Right, actio
 	}
 	ask := fmt.Sprintf("Ask an owner of this managed service to give %s the role %s%s, which lets you %s.",
 		p.spoken(), role, where, roleWords[role])
+	// An issuer has chosen the name, and the owner copies this command into a shell.
 	remedy := fmt.Sprintf("An owner can assign it in the portal, under People and access, or with: synod server roles add %s %s --scope %s",
-		shellWord(p.nameToGive()), role, scope)
+		hint.Quote(p.nameToGive()), role, scope)
 	target := p.nameToGive()
 	if t := p.token; t != nil {
 		ask = fmt.Sprintf("This needs the role %s%s. The token is limited to %s %s, and to the roles that its owner has now.",
@@ -102,15 +103,4 @@ func listRoles(roles []model.RoleAssignment) string {
 		list = append(list, r.Role+" on "+r.Scope)
 	}
 	return "only " + strings.Join(list, ", ")
-}
-
-// plainWord matches what a shell takes as it is.
-var plainWord = regexp.MustCompile(`^\w[\w:/#@.+=,%-]*$`)
-
-// shellWord quotes a name for a command that people copy. An issuer has chosen the name.
-func shellWord(name string) string {
-	if plainWord.MatchString(name) {
-		return name
-	}
-	return "'" + strings.ReplaceAll(name, "'", `'\''`) + "'"
 }

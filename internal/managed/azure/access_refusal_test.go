@@ -21,13 +21,14 @@ func TestRefusalSaysWhomToAsk(t *testing.T) {
 		who               Principal
 		right             model.Right
 		scope, want, name string
+		word              string // the name in the command
 	}{
-		{ann, model.Anywhere, subscription, "ann@example.com the role reader, which lets you see networks.", "email:ann@example.com"},
-		{ann, model.Read, bank, "ann@example.com the role reader on the network bank, which lets you see networks.", "email:ann@example.com"},
+		{ann, model.Anywhere, subscription, "ann@example.com the role reader, which lets you see networks.", "email:ann@example.com", "email:ann@example.com"},
+		{ann, model.Read, bank, "ann@example.com the role reader on the network bank, which lets you see networks.", "email:ann@example.com", "email:ann@example.com"},
 		{
 			Principal{Name: account, Via: "Example"},
 			model.Write, subscription,
-			"you the role operator on the whole subscription, which lets you create and operate networks.", account,
+			"you the role operator on the whole subscription, which lets you create and operate networks.", account, "'" + account + "'",
 		},
 	} {
 		e := ErrorOf(refusal(c.who, nil, c.right, action, c.scope))
@@ -35,7 +36,7 @@ func TestRefusalSaysWhomToAsk(t *testing.T) {
 			t.Errorf("got %v, want the message %q", e, start+c.want)
 		}
 		detail := e.Details[0]
-		if detail.Target != c.name || !strings.Contains(detail.Message, action+" on "+c.scope) || !strings.Contains(detail.Message, "roles add "+c.name) {
+		if detail.Target != c.name || !strings.Contains(detail.Message, action+" on "+c.scope) || !strings.Contains(detail.Message, "roles add "+c.word+" ") {
 			t.Errorf("got the detail %+v, want the action, the scope and the command for %s", detail, c.name)
 		}
 	}

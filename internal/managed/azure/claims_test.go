@@ -52,7 +52,7 @@ func TestClaimsOfIssuersGiveNamesForRoles(t *testing.T) {
 }
 
 func TestRefusalQuotesTheNameInItsCommand(t *testing.T) {
-	for name, want := range map[string]string{"oidc:https://i#ann-1": "add oidc:https://i#ann-1 ", "oidc:i#auth0|1": "add 'oidc:i#auth0|1' ", "oidc:i#it's $(x)": `add 'oidc:i#it'\''s $(x)' `} {
+	for name, want := range map[string]string{"cert:ann-1": "add cert:ann-1 ", "oidc:i#auth0|1": "add 'oidc:i#auth0|1' ", "oidc:i#it's $(x)": `add 'oidc:i#it'\''s $(x)' `} {
 		if got := ErrorOf(refusal(Principal{Name: name}, nil, model.Read, "read", "/")).Details[0].Message; !strings.Contains(got, want) {
 			t.Errorf("got %s, want %s", got, want)
 		}
