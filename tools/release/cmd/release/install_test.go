@@ -17,30 +17,36 @@ import (
 // checkout, and runs the README's job with it.
 func installAndRun(t *testing.T, clone string) {
 	t.Helper()
-	v, dist := version(t, clone), filepath.Join(clone, "dist")
+	v, dist, proxy := version(t, clone), filepath.Join(clone, "dist"), t.TempDir()
+	const module = "git.example.com/group/synod.git"
+	command(t, clone, "go", "-C", "tools/release", "run", "./cmd/gotag", "-proxy", proxy, "-path", module)
 	for _, route := range []struct {
 		name     string
 		unpack   []string
 		bin      string
 		npm, pip string
+		source   string // of the Go module
 	}{{
 		name:   "archive, and clients from files",
 		unpack: []string{"tar", "-xzf", filepath.Join(dist, "synod-"+v+"-linux-amd64.tar.gz")},
 		bin:    "synod-" + v + "-linux-amd64/bin",
 		npm:    filepath.Join(dist, "synod-client-"+v+".tgz"),
 		pip:    filepath.Join(dist, "synod_client-"+v+"-py3-none-any.whl"),
+		source: module + "@v" + v,
 	}, {
 		name:   "deb, and clients from git",
 		unpack: []string{"dpkg-deb", "-x", filepath.Join(dist, "synod_"+v+"_amd64.deb"), "root"},
 		bin:    "root/usr/bin",
 		npm:    "git+file://" + clone + "#v" + v,
 		pip:    "git+file://" + clone + "@v" + v + "#subdirectory=clients/python",
+		source: "file://" + clone,
 	}} {
 		t.Run(route.name, func(t *testing.T) {
 			home := t.TempDir()
 			command(t, home, route.unpack[0], route.unpack[1:]...)
 			installClients(t, home, route.npm, route.pip, v)
 			testkit.NoError(t, os.CopyFS(home, os.DirFS("testdata")))
+			buildGoApplication(t, home, filepath.Join(home, route.bin, "synod"), route.source, proxy)
 			config := testkit.Must(json.Marshal(ports.ForServer(t, map[string]any{})))
 			testkit.NoError(t, write(filepath.Join(home, "ports.json"), config))
 			path := filepath.Join(home, route.bin) + string(filepath.ListSeparator) + os.Getenv("PATH")
@@ -68,4 +74,26 @@ func installClients(t *testing.T, dir, npm, pip, version string) {
 			t.Errorf("%s: got %s, want %s", strings.Join(ask, " "), got, version)
 		}
 	}
+}
+
+// buildGoApplication creates the application dir/notes from the Go module at source, and builds it and client.go.
+// The directory proxy has the release's module.
+func buildGoApplication(t *testing.T, dir, synod, source, proxy string) {
+	t.Helper()
+	// The release's module must not stay in this machine's cache, which only supplies the other modules.
+	cache := filepath.Join(command(t, dir, "go", "env", "GOMODCACHE"), "cache", "download")
+	env := []string{
+		"GOMODCACHE=" + t.TempDir(),
+		"GOPROXY=file://" + proxy + ",file://" + cache + "," + command(t, dir, "go", "env", "GOPROXY"),
+		"GOFLAGS=" + os.Getenv("GOFLAGS") + " -modcacherw",
+		"GOSUMDB=off", "GOWORK=off", "CGO_ENABLED=0",
+	}
+	const script = `"$1" app init notes --lang go --synod-source "$2"
+		cd notes
+		mkdir job
+		mv ../client.go job
+		go mod tidy
+		go build
+		go build -o client ./job`
+	command(t, dir, "env", append(env, "sh", "-exc", script, "-", synod, source)...)
 }
