@@ -21,7 +21,6 @@ import (
 	"strings"
 	"syscall"
 
-	"synod/internal/image/pack"
 	"synod/tools/release/gotag"
 	"synod/tools/release/image"
 	"synod/tools/release/linuxpkg"
@@ -138,7 +137,6 @@ func run(ctx context.Context, o options) error {
 // pack writes all files of a release except its sums.
 func (b *builder) pack(ctx context.Context, dist string, stages []stage.Stage, o options) error {
 	var linux []stage.Stage
-	var values *pack.Values
 	for _, s := range stages {
 		if err := archive(s, topDir(s), dist); err != nil {
 			return err
@@ -151,8 +149,7 @@ func (b *builder) pack(ctx context.Context, dist string, stages []stage.Stage, o
 		}
 		linux = append(linux, s)
 		if s.Arch == "amd64" {
-			var err error
-			if values, err = b.packVMImage(ctx, dist, s); err != nil {
+			if err := b.packVMImage(ctx, dist, s); err != nil {
 				return err
 			}
 		}
@@ -177,7 +174,7 @@ func (b *builder) pack(ctx context.Context, dist string, stages []stage.Stage, o
 	if err := writeBOM(dist, b.source, b.binaries); err != nil {
 		return err
 	}
-	if err := writePolicy(dist, b.source, b.binaries, values); err != nil {
+	if err := writePolicy(dist, b.source, b.binaries); err != nil {
 		return err
 	}
 	return writeFormula(dist, o.url, b.source, stages)

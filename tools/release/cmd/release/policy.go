@@ -6,16 +6,18 @@ import (
 	"strings"
 
 	"synod/internal/crypto/attest"
-	"synod/internal/image/pack"
 	"synod/internal/trust/evidence"
 )
 
 // writePolicy writes the policy file with which users check that nodes run binaries of this
-// release: the SHA-256 of a binary is the host data in the evidence of a virtual node. image is nil
-// if the release has no measured image.
-func writePolicy(dist string, src source, binaries []binary, image *pack.Values) error {
+// release: the SHA-256 of a binary is the host data in the evidence of a virtual node.
+//
+// Any host can forge virtual evidence. If this file also accepted the measured image, a user could take a
+// successful check for proof of hardware. So the image's values are only in the image's own policy.json.
+func writePolicy(dist string, src source, binaries []binary) error {
 	p := evidence.Policy{
-		Comment: fmt.Sprintf("Binaries of Synod %s, commit %s. Virtual nodes prove nothing: use this file for development. "+
+		Comment: fmt.Sprintf("Binaries of Synod %s, commit %s. This file accepts only virtual nodes, which prove nothing: use it for development. "+
+			"For confidential machines, use policy.json from the archive of the measured image. "+
 			"In a container on AMD SEV-SNP, the host data is the SHA-256 of the container's security policy, which names the layers of the image: see docs/security/attestation.md", src.version, src.commit),
 		Virtual: &evidence.Code{Measurements: []evidence.Value{{Value: attest.VirtualMeasurement, Comment: "all virtual nodes have this text"}}},
 	}
@@ -26,11 +28,6 @@ func writePolicy(dist string, src source, binaries []binary, image *pack.Values)
 	}
 	if len(p.Virtual.HostData) == 0 {
 		return nil // a release without nodes
-	}
-	if image != nil {
-		hardware := image.Policy()
-		p.SNP, p.TDX, p.AzureCVM = hardware.SNP, hardware.TDX, hardware.AzureCVM
-		p.Comment += ". To accept only the measured image on hardware, remove the member virtual, or use policy.json from the image's archive. " + hardware.Comment
 	}
 	text, err := p.Encode()
 	if err != nil {

@@ -37,12 +37,12 @@ var partsByName = map[string]struct{ file, license string }{
 }
 
 // packVMImage writes the archive with the measured image of a stage's node.
-func (b *builder) packVMImage(ctx context.Context, dist string, s stage.Stage) (*pack.Values, error) {
+func (b *builder) packVMImage(ctx context.Context, dist string, s stage.Stage) error {
 	directory := "synod-" + s.Version + "-vm-image"
 	programs := s
 	programs.Dir += "-init"
 	if err := b.compile(ctx, programs, ".", "./cmd/synod-init"); err != nil {
-		return nil, err
+		return err
 	}
 	bin := filepath.Join(programs.Dir, "bin")
 	o := pack.Options{
@@ -50,53 +50,53 @@ func (b *builder) packVMImage(ctx context.Context, dist string, s stage.Stage) (
 		Node: filepath.Join(bin, "synod-node"), Init: filepath.Join(bin, pack.InitFile),
 	}
 	if err := os.Link(filepath.Join(s.Dir, "bin", "synod-node"), o.Node); err != nil {
-		return nil, err
+		return err
 	}
-	values, parts, err := buildVMImage(o, recipeDir, directory+"/")
+	parts, err := buildVMImage(o, recipeDir, directory+"/")
 	if err != nil {
-		return nil, err
+		return err
 	}
 	b.binaries = append(b.binaries, parts...)
 	if err := b.license(ctx, programs, directory+"/"+pack.InitrdFile+"/"); err != nil {
-		return nil, err
+		return err
 	}
 	if err := os.CopyFS(filepath.Join(o.Out, "share"), os.DirFS(filepath.Join(programs.Dir, "share"))); err != nil {
-		return nil, err
+		return err
 	}
 	s.Dir = o.Out
-	return values, archive(s, directory, dist)
+	return archive(s, directory, dist)
 }
 
 // buildVMImage makes an image directory with its values, its policy, and the recipe and licences of its parts.
 // It also returns the parts for the bill of materials, with prefix before their names.
-func buildVMImage(o pack.Options, recipe, prefix string) (*pack.Values, []binary, error) {
+func buildVMImage(o pack.Options, recipe, prefix string) ([]binary, error) {
 	if _, err := pack.Build(o); err != nil {
-		return nil, nil, err
+		return nil, err
 	}
 	image, err := pack.Load(o.Out)
 	if err != nil {
-		return nil, nil, err
+		return nil, err
 	}
 	values, err := image.Measure(image.Document(), measure.CPUTypes(), pack.CPUCounts())
 	if err != nil {
-		return nil, nil, err
+		return nil, err
 	}
 	listed, err := json.MarshalIndent(values, "", "  ")
 	if err != nil {
-		return nil, nil, err
+		return nil, err
 	}
 	policy, err := values.Policy().Encode()
 	if err != nil {
-		return nil, nil, err
+		return nil, err
 	}
 	parts, notice, err := describeParts(image.Manifest, recipe, prefix)
 	if err != nil {
-		return nil, nil, err
+		return nil, err
 	}
 	if err := os.CopyFS(image.Path(licensesDir), os.DirFS(filepath.Join(o.Parts, licensesDir))); err != nil {
-		return nil, nil, fmt.Errorf("copy %s of the parts in %s, which make image-parts writes when it builds them: %w", licensesDir, o.Parts, err)
+		return nil, fmt.Errorf("copy %s of the parts in %s, which make image-parts writes when it builds them: %w", licensesDir, o.Parts, err)
 	}
-	return values, parts, errors.Join(
+	return parts, errors.Join(
 		write(image.Path("measurements.json"), append(listed, '\n')),
 		write(image.Path("policy.json"), policy),
 		write(image.Path("share/doc/PARTS.txt"), []byte(notice)),

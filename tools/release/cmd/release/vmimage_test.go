@@ -1,6 +1,7 @@
 package main
 
 import (
+	"encoding/json"
 	"os"
 	"path/filepath"
 	"strings"
@@ -8,16 +9,17 @@ import (
 
 	"synod/internal/image/pack"
 	"synod/internal/image/pack/packtest"
+	"synod/internal/lab/testkit"
 	"synod/internal/trust/evidence"
 )
 
 func TestMeasuredImageShipsWithValuesAndSource(t *testing.T) {
-	parts, dist := t.TempDir(), t.TempDir()
+	parts := t.TempDir()
 	if err := packtest.Write(parts); err != nil {
 		t.Fatal(err)
 	}
 	o := pack.Options{Parts: parts, OwnParts: true, Node: filepath.Join(parts, "synod-node"), Out: t.TempDir()}
-	values, listed, err := buildVMImage(o, "../../../../"+recipeDir, "image/")
+	listed, err := buildVMImage(o, "../../../../"+recipeDir, "image/")
 	if err != nil || len(listed) != len(partsByName) {
 		t.Fatalf("got the parts %v, %v, want all three", listed, err)
 	}
@@ -26,28 +28,22 @@ func TestMeasuredImageShipsWithValuesAndSource(t *testing.T) {
 			t.Error(err)
 		}
 	}
-	if err := writePolicy(dist, source{version: "1"}, []binary{{name: "synod-1-linux-amd64/bin/synod", sha256: strings.Repeat("0a", 32)}}, values); err != nil {
-		t.Fatal(err)
+	var values pack.Values
+	testkit.NoError(t, json.Unmarshal(testkit.Must(os.ReadFile(filepath.Join(o.Out, "measurements.json"))), &values))
+	text := testkit.Must(os.ReadFile(filepath.Join(o.Out, "policy.json")))
+	p, err := evidence.ParsePolicy(text)
+	if err != nil || p.Virtual != nil || p.SNP.Measurements[0].Value != values.SNP[0].Measurement ||
+		p.TDX.Images[1].RTMR1 != values.RTMR1Google || p.AzureCVM.Images[0].PCR4 != values.PCR4 {
+		t.Errorf("policy.json: got %v\n%s\nwant the image's values, and no virtual nodes", err, text)
 	}
-	for name, virtual := range map[string]bool{filepath.Join(dist, "synod-1-policy.json"): true, filepath.Join(o.Out, "policy.json"): false} {
-		text, err := os.ReadFile(name)
-		if err != nil {
-			t.Fatal(err)
-		}
-		p, err := evidence.ParsePolicy(text)
-		if err != nil || (p.Virtual != nil) != virtual || p.SNP.Measurements[0].Value != values.SNP[0].Measurement ||
-			p.TDX.Images[1].RTMR1 != values.RTMR1Google || p.AzureCVM.Images[0].PCR4 != values.PCR4 {
-			t.Errorf("%s: got %v\n%s\nwant the image's values, and virtual nodes: %t", name, err, text, virtual)
-		}
-		if !strings.Contains(string(text), "tdx.minimum_tcb_evaluation") {
-			t.Errorf("%s does not ask for tdx.minimum_tcb_evaluation", name)
-		}
+	if !strings.Contains(string(text), "tdx.minimum_tcb_evaluation") {
+		t.Error("policy.json does not ask for tdx.minimum_tcb_evaluation")
 	}
 	if err := os.RemoveAll(filepath.Join(parts, licensesDir)); err != nil {
 		t.Fatal(err)
 	}
 	o.Out = t.TempDir()
-	if _, _, err := buildVMImage(o, "../../../../"+recipeDir, "image/"); err == nil || !strings.Contains(err.Error(), licensesDir) {
+	if _, err := buildVMImage(o, "../../../../"+recipeDir, "image/"); err == nil || !strings.Contains(err.Error(), licensesDir) {
 		t.Errorf("parts without licences: got %v, want a refusal", err)
 	}
 }
