@@ -43,6 +43,7 @@ func (l *Listener) http2Server() (*http.Server, *http2.Server, error) {
 		// time in a session. Those of its streams are within the limit.
 		MaxHeaderBytes: 2 * l.cfg.headMax(),
 	}
+	liftHeaderCount(base)
 	server := &http2.Server{
 		MaxConcurrentStreams:     l.cfg.HTTP2.MaxStreams,
 		MaxReadFrameSize:         l.cfg.HTTP2.MaxFrame,

@@ -94,7 +94,7 @@ func TestHTTP2PassesHeadersBothWays(t *testing.T) {
 }
 
 func TestHTTP2TooLarge(t *testing.T) {
-	cfg := Interface{AppProtocol: HTTP2Protocol, MaxBody: 1000, MaxHeader: 16 << 10, MaxHeaders: 200}
+	cfg := Interface{AppProtocol: HTTP2Protocol, MaxBody: 1000, MaxHeader: 16 << 10, MaxHeaders: 600}
 	l := start(t, cfg, echo)
 	headers := func(n int) (h []string) {
 		for i := range n {
@@ -131,8 +131,9 @@ func TestHTTP2TooLarge(t *testing.T) {
 		{"larger value", "", []string{"x", strings.Repeat("x", 16<<10+1)}, 431, "RequestHeaderTooLarge", header},
 		{"larger name", "", []string{strings.Repeat("x", 32<<10), "y"}, 431, "RequestHeaderTooLarge", header},
 		// Four pseudo-headers and user-agent count.
-		{"headers", "", headers(195), 200, "", header},
-		{"more headers", "", headers(196), 431, "RequestHeaderTooLarge", header},
+		{"headers", "", headers(595), 200, "", header},
+		{"more headers", "", headers(596), 431, "RequestHeaderTooLarge", header},
+		{"many more headers", "", headers(3000), 431, "RequestHeaderTooLarge", header},
 		{"head", "", large(headMax - 200), 200, "", header},
 		{"larger head", "", large(headMax + 1), 431, "RequestHeaderTooLarge", header},
 		{"much larger head", "", large(2*headMax - 8<<10), 431, "RequestHeaderTooLarge", header},
