@@ -84,9 +84,9 @@ func (f *founder) makeCharter(name string, body networkResource) error {
 	return err
 }
 
-// create sends the request. The charter is made before it, so that nothing in it comes from the server.
-func (f *founder) create(ctx context.Context, cl *armclient.Client, at string, body networkResource, noWait bool, made *networkResource) error {
-	noCharter := f.makeCharter(path.Base(at), body)
+// create sends the request body. The charter is made of the user's input wanted, so that nothing in it comes from the server.
+func (f *founder) create(ctx context.Context, cl *armclient.Client, at string, wanted, body networkResource, noWait bool, made *networkResource) error {
+	noCharter := f.makeCharter(path.Base(at), wanted)
 	if noCharter != nil && f.policyFile+f.out != "" {
 		return fmt.Errorf("make the charter: %w", noCharter)
 	}

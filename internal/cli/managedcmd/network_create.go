@@ -95,7 +95,7 @@ activate finds it, and refuses a service that the server has founded otherwise.
 		}
 		showFoundingMargins(env, body.Properties)
 		var made networkResource
-		if err := founder.create(ctx, cl, path, body, *noWait, &made); err != nil {
+		if err := founder.create(ctx, cl, path, body, body, *noWait, &made); err != nil {
 			return err
 		}
 		if err := cmp.Or(checkKind(body, made), checkCurve(body, made), checkChoice(body, made)); err != nil {

@@ -38,6 +38,7 @@ func newNetworkUp(env *command.Env) *cobra.Command {
 compares the network with its charter, activates the member, and waits until the
 network is open. The service's certificate, the charter and a trust file are
 written to the same directory. Run the command again to resume after a failure.
+An existing network keeps its tags, and each setting that you do not pass.
 If a recovery waits for votes or shares, the command replaces no file, and tells
 you how to approve the recovery.
 
@@ -85,7 +86,7 @@ back an older copy. With keepers, the command prints how to set up your keeper.`
 		if err != nil {
 			return err
 		}
-		up := &networkUp{founder: founder, saver: saver, path: path, dir: filepath.Base(path)}
+		up := &networkUp{founder: founder, saver: saver, path: path, dir: filepath.Base(path), passed: cmd.Flags().Changed}
 		return up.run(cmd.Context(), p, props)
 	}
 	return c
@@ -96,6 +97,7 @@ type networkUp struct {
 	*founder
 	saver      *command.ContextSaver
 	path, dir  string
+	passed     func(flag string) bool
 	trustFile  string // "" until it is written
 	onHardware bool   // the check of the charter has proven it
 }
@@ -126,13 +128,14 @@ func (u *networkUp) run(ctx context.Context, p *command.Printer, props networkPr
 		return err
 	}
 	serviceCert := filepath.Join(u.dir, "service_cert.pem")
-	if err := u.refuseWaitingRecovery(ctx, cl, member, serviceCert); err != nil {
+	props.Members = []memberResource{m}
+	wanted := networkResource{Location: defaultLocation, Properties: props}
+	body, err := u.requestFor(ctx, cl, wanted, member, serviceCert)
+	if err != nil {
 		return err
 	}
-	props.Members = []memberResource{m}
-	body := networkResource{Location: defaultLocation, Properties: props}
 	var net networkResource
-	if err := u.create(ctx, cl, u.path, body, false, &net); err != nil {
+	if err := u.create(ctx, cl, u.path, wanted, body, false, &net); err != nil {
 		return err
 	}
 	if err := cmp.Or(checkKind(body, net), checkCurve(body, net), checkChoice(body, net)); err != nil {
@@ -191,6 +194,8 @@ func (u *networkUp) printResult(p *command.Printer, net *networkResource, isLedg
 	}
 	return p.Line(result, "%s is open at %s\n  service certificate %s, member %s\n%s%s", name, url, serviceCert, member, choice, next)
 }
+
+func (u *networkUp) trustFileName() string { return filepath.Join(u.dir, "trust.json") }
 
 func fileExists(name string) bool {
 	_, err := os.Stat(name)
@@ -292,7 +297,7 @@ func (u *networkUp) open(ctx context.Context, cl *armclient.Client, net *network
 // writeTrustFile writes the file with which clients follow the network through recoveries. founded
 // says that this run has compared the service with its saved charter.
 func (u *networkUp) writeTrustFile(ctx context.Context, c *client.Client, founded bool) error {
-	name := filepath.Join(u.dir, "trust.json")
+	name := u.trustFileName()
 	base := u.policy
 	if _, err := os.Stat(name); err == nil && !founded {
 		// Only the server vouches for the key in this run, so it has to follow from the file of the first run.

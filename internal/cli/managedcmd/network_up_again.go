@@ -9,24 +9,70 @@ import (
 	"synod/client"
 	"synod/internal/base/hint"
 	"synod/internal/base/textfile"
+	"synod/internal/cli/command"
 	"synod/internal/managed/armclient"
 	"synod/internal/managed/model"
+	"synod/internal/member/records"
 	"synod/internal/store/tables"
 )
 
-// refuseWaitingRecovery ends the command if the server says that a recovery waits for votes or shares. The
-// server then shows a key that members have not approved, which must not replace the saved certificate.
-func (u *networkUp) refuseWaitingRecovery(ctx context.Context, cl *armclient.Client, member, serviceCert string) error {
-	var net networkResource
-	_, err := cl.Do(ctx, armclient.Call{Method: http.MethodGet, Path: u.path}, &net)
-	if err != nil && !missing(err) {
-		return err
+// This file has what synod network up does if the network exists already.
+
+// requestFor returns the request to send. A PUT replaces the tags and each property that it has, so the defaults of
+// the flags would shrink an existing network to one node.
+//
+// If a recovery waits for votes or shares, requestFor ends the command. The server then shows a key that members have
+// not approved, which must not replace the saved certificate.
+func (u *networkUp) requestFor(ctx context.Context, cl *armclient.Client, wanted networkResource, member, serviceCert string) (networkResource, error) {
+	var existing networkResource
+	_, err := cl.Do(ctx, armclient.Call{Method: http.MethodGet, Path: u.path}, &existing)
+	if missing(err) {
+		return wanted, nil
 	}
-	waiting := net.Properties.Waiting
-	if waiting == nil || waiting.For == model.WaitingForSuccessions {
-		return nil
+	if err != nil {
+		return wanted, err
 	}
-	return u.recoveryError(&net, member, serviceCert)
+	waiting := existing.Properties.Waiting
+	if waiting != nil && waiting.For != model.WaitingForSuccessions {
+		return wanted, u.recoveryError(&existing, member, serviceCert)
+	}
+	u.recogniseNewKey(ctx, &existing.Properties)
+	wanted.Tags = existing.Tags
+	if !u.passed("node-count") {
+		wanted.Properties.NodeCount = 0
+	}
+	if !u.passed("app-type") {
+		wanted.Properties.DeploymentType = nil
+	}
+	return wanted, nil
+}
+
+// recogniseNewKey is for a network that has been recovered since the last run. With its new key, the network would
+// count as a new one that differs from its charter. If the trust file of an earlier run accepts the key, the network is
+// still the one that the member has checked. After any failure here, the check of the charter refuses or warns.
+func (u *networkUp) recogniseNewKey(ctx context.Context, existing *networkProperties) {
+	certificate := string(existing.ServiceCertificate)
+	saved, err := u.charters().Load(u.networkAt(u.path))
+	if err != nil || saved == nil || !saved.IsOfAnotherKey(certificate) {
+		return
+	}
+	trust, err := command.ReadPolicy(u.env, u.trustFileName())
+	if err != nil || !command.IsTrustFile(trust) {
+		return
+	}
+	c, err := existing.dial()
+	if err != nil {
+		return
+	}
+	defer c.Close()
+	_, err = records.TrustFile(ctx, c, trust)
+	if err != nil {
+		return
+	}
+	err = saved.Recovered(certificate)
+	if err != nil {
+		command.Warn(u.env, "the network's new key was not saved with its charter: %s", err)
+	}
 }
 
 // refuseRecoveringNode asks the node too, because the server shows the new key before it reports the wait.

@@ -82,6 +82,7 @@ type comparison func(*Saved) (*charter.Result, error)
 // the charters of older networks, for which it has reported the same key or address.
 func (c *Checked) checkKnown(compare comparison, rivals []*Saved) (err error) {
 	var warnings []string
+	activatedBefore := c.Saved == nil
 	c.Result, err = compare(c.Saved)
 	if err == nil && c.Saved != nil && c.Saved.isOfRecovered(c.Result) {
 		warnings = append(warnings, c.Saved.unused(c.Result))
@@ -96,6 +97,9 @@ func (c *Checked) checkKnown(compare comparison, rivals []*Saved) (err error) {
 			c.Hint += ". If you know that the charter's network is gone, and that this is a new one at its address, pass the new one's charter in --charter, or --charter none"
 		}
 		return nil
+	}
+	if activatedBefore {
+		c.Verdict = "you have activated in this service before, so the service is not compared with its charter again"
 	}
 	for _, rival := range rivals {
 		result, err := compare(rival)

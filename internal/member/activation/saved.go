@@ -131,6 +131,17 @@ func (s Store) Remove(network string) error {
 // Write stores the changed fields.
 func (s *Saved) Write() error { return wholefile.WriteJSON(filepath.Join(s.dir, networkFile), s) }
 
+// IsOfAnotherKey reports whether a founder has activated in the network, and its service then had another key than certificate.
+func (s *Saved) IsOfAnotherKey(certificate string) bool {
+	return len(s.Activated) > 0 && !slices.Contains(s.ServiceKeys, keyOf(certificate))
+}
+
+// Recovered records the service's key after a recovery. The caller must have verified that members have signed that key.
+func (s *Saved) Recovered(certificate string) error {
+	s.add("", certificate)
+	return s.Write()
+}
+
 func (s *Saved) add(address, certificate string) (changed bool) {
 	before := len(s.Addresses) + len(s.ServiceKeys)
 	s.Addresses = with(s.Addresses, plainAddress(address))
