@@ -86,8 +86,8 @@ func ruledOut(found []Reason, people *directory) []Reason {
 	all := []Reason{{Way: ByNodes, Text: "Each node that got the secrets has shown evidence of confidential hardware."}}
 	if people.hasOperator {
 		all = append(all,
-			Reason{Way: ByShares, Text: "Its member has never had an encryption key or a recovery share."},
-			Reason{Way: ByApplication, Text: "Its member has always been hidden from applications."})
+			Reason{Way: ByShares, Text: "The operator's own member has never had an encryption key or a recovery share."},
+			Reason{Way: ByApplication, Text: "The operator's own member has always been hidden from applications."})
 	} else {
 		all = append(all, Reason{Way: ByShares, Text: "No member is marked as an operator. If a member runs the nodes, see its shares above."})
 	}
@@ -115,8 +115,8 @@ func shareReasons(sets []Shares, people *directory) []Reason {
 	}
 	if len(reasons) == 0 && len(people.operatorKeys) > 0 {
 		// A host sees entries before they are committed, and can keep one from being committed.
-		return []Reason{{Way: ByShares, Now: Unknown, Ever: Unknown, Text: "Its member has had an encryption key. " +
-			"No share for it is recorded, but it may have got one in a transaction that was rolled back."}}
+		return []Reason{{Way: ByShares, Now: Unknown, Ever: Unknown, Text: "The operator's own member has had an encryption key. " +
+			"No share for that member is recorded, but the operator may have got a share in a transaction that was rolled back."}}
 	}
 	return reasons
 }
@@ -125,13 +125,13 @@ func shareReason(s Shares, v Verdict, what string) Reason {
 	reason := Reason{Way: ByShares, Now: v, Ever: v}
 	switch s.When {
 	case Now:
-		reason.Text = fmt.Sprintf("It holds %s to open all data.", what)
+		reason.Text = fmt.Sprintf("The operator holds %s to open all data.", what)
 	case OnceActive:
-		reason.Text = fmt.Sprintf("With the next shares, it gets %s to open all data.", what)
+		reason.Text = fmt.Sprintf("With the next shares, the operator gets %s to open all data.", what)
 	case Earlier:
 		reason.Now = No
 		reason.UpTo = s.OpensUpTo
-		reason.Text = fmt.Sprintf("It once got %s to open the data up to transaction %d. They stay in the ledger.", what, s.OpensUpTo)
+		reason.Text = fmt.Sprintf("The operator once got %s to open the data up to transaction %d. These shares stay in the ledger.", what, s.OpensUpTo)
 	}
 	return reason
 }
@@ -189,6 +189,6 @@ func (r *Record) applicationReasons(people *directory) []Reason {
 		}
 	}
 	return visible.reasons(ByApplication, Unknown,
-		"Applications see it as a member, so it can read what they show to members. The ledger records no reads.",
-		"applications saw it as a member, so it could read what they showed to members. The ledger records no reads.")
+		"Applications see the operator as a member, so the operator can read what they show to members. The ledger records no reads.",
+		"applications saw the operator as a member, so the operator could read what they showed to members. The ledger records no reads.")
 }

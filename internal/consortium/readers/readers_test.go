@@ -109,7 +109,7 @@ func TestTheOperatorsSharesOutliveItsKeyAndItsMark(t *testing.T) {
 	l.write(active("op", "", hiddenOperator))
 	l.want(t, Unknown, Unknown, "rolled back")
 	l.write(active("op", "O", hiddenOperator), shares("ann", "bo", "cy", "op"))
-	l.want(t, WithMembers, WithMembers, "It holds 1 of the 2")
+	l.want(t, WithMembers, WithMembers, "The operator holds 1 of the 2")
 	l.write(active("cy", "O", ""), shares("ann", "bo", "cy", "op"))
 	l.want(t, Yes, Yes, "the operator alone")
 	l.write(active("cy", "C", ""), active("op", "", `,"hidden_from_applications":true`), shares("ann", "bo", "cy"))
@@ -159,12 +159,12 @@ func TestAVirtualNodeCountsUntilTheServiceHasANewKey(t *testing.T) {
 func TestAnOperatorThatApplicationsSeeMayHaveRead(t *testing.T) {
 	l := consortium()
 	l.write(active("op", "", `,"is_operator":true`))
-	l.want(t, Unknown, Unknown, "Applications see it as a member")
+	l.want(t, Unknown, Unknown, "Applications see the operator as a member")
 	l.write(active("op", "", hiddenOperator))
-	l.want(t, No, Unknown, "Up to transaction 3, applications saw it")
+	l.want(t, No, Unknown, "Up to transaction 3, applications saw the operator")
 	l.write(active("late", "", ""))
 	l.write(active("late", "", hiddenOperator))
-	l.want(t, No, Unknown, "Up to transaction 5, applications saw it")
+	l.want(t, No, Unknown, "Up to transaction 5, applications saw the operator")
 }
 
 func TestAGapRulesNothingOut(t *testing.T) {
@@ -218,7 +218,7 @@ func TestApplicationsSeeTheOperatorThroughAMemberOfItsGroup(t *testing.T) {
 	const hosting = `,"group":"hosting"`
 	l := consortium()
 	l.write(active("op", "", hiddenOperator+hosting), active("support", "", hosting))
-	l.want(t, Unknown, Unknown, "Applications see it as a member")
+	l.want(t, Unknown, Unknown, "Applications see the operator as a member")
 }
 
 func TestNobodyIsToldOfTwoPartiesUnlessADiskIsRuledOut(t *testing.T) {
