@@ -344,6 +344,9 @@ func (a *approveCommand) finish(err error) error {
 		line += " is not open yet"
 	case isWait:
 		line += " is open, but clients with a trust file do not accept its new key yet"
+	case a.attempt.noQuorum:
+		line += " has no recovery to approve, but no majority of its nodes confirms that it still runs"
+		command.Note(a.env, "%s", command.NoQuorumHint)
 	case a.attempt.isCopy:
 		line += " is open as a copy, so trust files do not accept its key"
 	default:

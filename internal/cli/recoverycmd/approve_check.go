@@ -29,6 +29,8 @@ type attempt struct {
 	// approvers is nil until the check has passed for all members of --as.
 	approvers    []*approver
 	isCopy       bool
+	wasClosed    bool // the command has seen the recovery wait for votes or shares
+	noQuorum     bool // see checkQuorum
 	enoughShares bool
 	noProofSince time.Time // see waitsForProof
 	result       approval

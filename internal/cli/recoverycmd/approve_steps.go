@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"os"
 	"slices"
+	"time"
 
 	"synod"
 	"synod/client"
@@ -38,13 +39,31 @@ func (a *approveCommand) round(ctx context.Context) error {
 	case hasStatus(err, http.StatusNotFound):
 		a.say("this service has never been recovered. If it is down, its operator must start the recovery first")
 		a.attempt.result.Open = true
+		a.checkQuorum(ctx)
 		return nil
 	case err != nil:
 		return err
 	case candidate.ProgressOf(r).Needs() == recovery.StepSign:
-		return a.afterOpening(ctx)
+		err = a.afterOpening(ctx)
+		if err == nil && !a.attempt.wasClosed {
+			a.checkQuorum(ctx)
+		}
+		return err
 	}
+	a.attempt.wasClosed = true
 	return a.towardsOpening(ctx, r)
+}
+
+// quorumWait is long enough for an election.
+const quorumWait = 10 * time.Second
+
+// checkQuorum is for a service that is open already. If most nodes are lost and nobody has started a recovery yet,
+// a remaining node still calls the service open, and the member would believe that the outage is over.
+func (a *approveCommand) checkQuorum(ctx context.Context) {
+	ctx, cancel := command.WithTimeout(ctx, quorumWait)
+	defer cancel()
+	err := command.ConfirmQuorum(ctx, a.client)
+	a.attempt.noQuorum = err != nil && !errors.Is(err, command.ErrQuorumUnknown)
 }
 
 // towardsOpening sends votes and shares, and returns what the recovery then waits for.

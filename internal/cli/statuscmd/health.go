@@ -6,13 +6,13 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"net/http"
 	"slices"
 	"strings"
 	"time"
 
 	"synod"
 	"synod/client"
+	"synod/internal/base/hint"
 	"synod/internal/cli/command"
 	"synod/internal/managed/model"
 	"synod/internal/node/nodewire"
@@ -69,17 +69,19 @@ func (s *survey) checkHealth(ctx context.Context) error {
 	case r.Nodes != nil && slices.Contains(r.Nodes.Silent, r.Nodes.Primary):
 		return errors.New("writes cannot commit: the primary's disk completes no write")
 	}
-	err := s.confirmQuorum(ctx)
+	ctx, cancel := command.WithTimeout(ctx, s.conn.Timeout/3) // the other checks need time too
+	defer cancel()
+	err := command.ConfirmQuorum(ctx, s.client)
 	switch {
-	case hasStatus(err, http.StatusNotFound, http.StatusBadRequest):
+	case errors.Is(err, command.ErrQuorumUnknown):
 		r.Health = unknown
-		return errors.New("it is not known whether writes can commit: this node's release cannot ask the other nodes")
+		return fmt.Errorf("it is not known whether writes can commit: %w", err)
 	case err != nil:
 		if r.Nodes != nil {
 			r.Nodes.Responding = nil // the primary may not have noticed the loss yet
 		}
 		// The cause is only text, so that the exit code does not depend on how the node has failed.
-		return fmt.Errorf("%w (%s)", errNoQuorum, causeOf(err))
+		return hint.Add(fmt.Errorf("%w (%s)", errNoQuorum, causeOf(err)), command.NoQuorumHint)
 	case r.Nodes == nil || r.Nodes.Responding == nil:
 		r.Health, r.Reason = unknown, "the service is open and takes writes, but its primary could not be asked"
 	case len(r.Nodes.Silent) > 0:
@@ -128,22 +130,6 @@ func (r *report) saysAlready(c model.Condition) bool {
 		return own.Full != ""
 	}
 	return c.Type == model.ConditionMemoryLow && c.Reason == own.Memory.Reason && !c.Forecast
-}
-
-// confirmQuorum does not rely on the node's own view, because a primary that is cut off still takes itself for one.
-func (s *survey) confirmQuorum(ctx context.Context) error {
-	ctx, cancel := command.WithTimeout(ctx, s.conn.Timeout/3) // the other checks need time too
-	defer cancel()
-	_, err := s.client.Do(ctx, client.Request{Path: "/node/root", Header: http.Header{"X-Synod-Consistency": {"linearizable"}}})
-	if err != nil {
-		return err
-	}
-	// Followers with a full or stuck disk still confirm the primary, but commit nothing.
-	newest, err := s.client.Get(ctx, "/node/network", nil)
-	if err != nil || newest.TxID.IsZero() {
-		return err
-	}
-	return s.client.WaitCommitted(ctx, newest.TxID)
 }
 
 func (s *survey) readNodes(ctx context.Context) error {
@@ -218,9 +204,4 @@ func (s *survey) readNodesAt(ctx context.Context, cl *client.Client) error {
 	}
 	n.Responding = new(n.Voting - len(n.Silent))
 	return nil
-}
-
-func hasStatus(err error, statuses ...int) bool {
-	refused, ok := errors.AsType[*synod.Error](err)
-	return ok && slices.Contains(statuses, refused.Status)
 }

@@ -16,6 +16,7 @@ import (
 	"synod/internal/consortium/todo"
 	"synod/internal/crypto/identity"
 	"synod/internal/managed/model"
+	"synod/internal/member/ask"
 	"synod/internal/member/ending"
 	"synod/internal/member/keeper"
 	"synod/internal/node/nodewire"
@@ -106,6 +107,17 @@ func (s *survey) offerThreshold(warning string, fitting, present int) {
 		r.Then = "Afterwards, also pass trigger_ledger_rekey, or the earlier shares open new data too."
 	}
 	s.remedies = append(s.remedies, r)
+}
+
+// readReaders says who can read the data. A higher threshold protects nothing until members replace the ledger secret.
+func (s *survey) readReaders(ctx context.Context) {
+	answer := ask.QuickWith(ctx, s.client)
+	s.report.Readers = answer.Summary()
+	if answer.LowerThresholdStillOpens() {
+		const warning = "members have raised the recovery threshold, but the earlier shares still open new data until members replace the ledger secret"
+		s.warn(warning)
+		s.offer(warning, "proposal create --action trigger_ledger_rekey --vote", "trigger_ledger_rekey")
+	}
 }
 
 // askServer adds what only the managed server knows. Its word can make the verdict worse, but never better.

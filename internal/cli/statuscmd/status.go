@@ -17,7 +17,6 @@ import (
 	"synod/internal/consortium/rules"
 	"synod/internal/consortium/todo"
 	"synod/internal/crypto/attest/tdx"
-	"synod/internal/member/ask"
 )
 
 const help = `Shows whether the service can commit writes, which nodes respond, when the
@@ -168,7 +167,7 @@ func (s *survey) askService(parent context.Context) error {
 	s.read(ctx, "firmware", s.readFirmware)
 	s.read(ctx, "keepers", s.readKeepers)
 	if err == nil && s.showsNews && s.report.Seats == nil { // the lines on seats say who can read
-		s.report.Readers = ask.QuickWith(ctx, cl).Summary()
+		s.readReaders(ctx)
 	}
 	s.read(ctx, "history", s.readHistory)
 	s.read(ctx, "retention", s.readRetention)

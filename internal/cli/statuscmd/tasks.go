@@ -192,7 +192,8 @@ func (s *survey) checkSource(ctx context.Context, id string, body []byte) error 
 
 func (s *survey) readRecovery(ctx context.Context, node *client.Client) error {
 	r, err := node.Recovery(ctx)
-	if hasStatus(err, http.StatusNotFound) {
+	refused, ok := errors.AsType[*synod.Error](err)
+	if ok && refused.Status == http.StatusNotFound {
 		return nil
 	}
 	if err != nil {

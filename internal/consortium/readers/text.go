@@ -61,6 +61,17 @@ func (a *Answer) Summary() string {
 	return summary
 }
 
+// LowerThresholdStillOpens reports whether members have raised the threshold without a new ledger secret.
+func (a *Answer) LowerThresholdStillOpens() bool {
+	var newest Shares
+	for _, s := range a.Shares {
+		if s.When == Now && s.IssuedAt >= newest.IssuedAt {
+			newest = s
+		}
+	}
+	return slices.ContainsFunc(a.Shares, func(s Shares) bool { return s.When == Now && s.Threshold < newest.Threshold })
+}
+
 func (a *Answer) sections(r *Record) []Section {
 	operator := Section{TopicOperator, a.Operator.summary(), []string{}}
 	if slices.ContainsFunc(slices.Collect(maps.Values(r.Members)), member.isHost) {
