@@ -44,7 +44,6 @@ const (
 type Tag struct {
 	Name   string // "v0.2.0"
 	Commit string // full hash
-	Size   int64  // of the module's zip file, in bytes: what Go applications download
 
 	clone clone
 }
@@ -84,12 +83,32 @@ func Make(ctx context.Context, dir string) (Tag, error) {
 	if t.Commit, err = c.commit(ctx, head, tree, t.Name); err != nil {
 		return t, err
 	}
-	var size counter
-	if err := t.writeZip(ctx, &size, anyPath); err != nil {
+	if err := t.writeZip(ctx, io.Discard, anyPath); err != nil {
 		return t, fmt.Errorf("go would reject the module: %w", err)
 	}
-	t.Size = int64(size)
 	return t, t.create(ctx)
+}
+
+// Find returns the tag that Make has made for HEAD of the clone in dir. found is false if there is none.
+// The generated files depend on the version and the settings of Go, so making the tag again can give other content.
+func Find(ctx context.Context, dir string) (t Tag, found bool) {
+	t.clone = clone{dir: dir}
+	source, err := t.clone.git(ctx, nil, "cat-file", "blob", "HEAD:"+versionFile)
+	if err != nil {
+		return t, false
+	}
+	t.Name, err = tagName(source)
+	if err != nil {
+		return t, false
+	}
+	ref := "refs/tags/" + t.Name
+	out, err := t.clone.git(ctx, nil, "rev-parse", ref+"^{commit}", ref+"^", "HEAD")
+	commits := strings.Fields(out)
+	if err != nil || commits[1] != commits[2] {
+		return t, false
+	}
+	t.Commit = commits[0]
+	return t, true
 }
 
 var versionLine = regexp.MustCompile(`(?m)^const Version = "synod-(.*)"$`)
@@ -248,13 +267,6 @@ func (c clone) commit(ctx context.Context, parent, tree, version string) (string
 	return c.git(ctx, strings.NewReader(fmt.Sprintf("tree %s\nparent %s\nauthor %s\ncommitter %[3]s\n\n"+
 		"release: add the generated files of %s\n\nGo applications that require this version have no other way to get them.\n",
 		tree, parent, committer, version)), "hash-object", "-t", "commit", "-w", "--stdin")
-}
-
-type counter int64
-
-func (n *counter) Write(p []byte) (int, error) {
-	*n += counter(len(p))
-	return len(p), nil
 }
 
 // writeZip writes the module's zip file, byte by byte as Go makes it from the tag.

@@ -225,6 +225,30 @@ func TestRefusedMakeLeavesTagsAlone(t *testing.T) {
 	}
 }
 
+func TestFindReturnsOnlyTheTagOfThisCommit(t *testing.T) {
+	dir := newClone(t)
+	if _, found := Find(t.Context(), dir); found {
+		t.Error("found a tag before Make")
+	}
+	made, err := Make(t.Context(), dir)
+	if err != nil {
+		t.Fatal(err)
+	}
+	write(t, dir, map[string]string{engineDir + "/quickjs.wasm": "of another version of Go"})
+	tag, found := Find(t.Context(), dir)
+	if !found || tag.Commit != made.Commit {
+		t.Fatalf("got %s, %t, want %s", tag.Commit, found, made.Commit)
+	}
+	err = tag.WriteProxy(t.Context(), t.TempDir(), "git.example.com/group/synod.git")
+	if err != nil {
+		t.Error(err)
+	}
+	git(t, dir, "commit", "-q", "--allow-empty", "-m", "later")
+	if _, found := Find(t.Context(), dir); found {
+		t.Error("found the tag of an earlier commit")
+	}
+}
+
 func TestWriteProxyLaysOutAGoProxy(t *testing.T) {
 	dir, directory := newClone(t), t.TempDir()
 	for _, version := range []string{"0.10.0", "0.9.0"} {

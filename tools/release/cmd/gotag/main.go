@@ -1,5 +1,5 @@
 // Command gotag makes the tag that other Go modules require (package gotag), after it has
-// brought the generated files up to date.
+// brought the generated files up to date. If make release has made the tag already, the command uses that tag.
 //
 //	go -C tools/release run ./cmd/gotag
 //
@@ -35,19 +35,15 @@ func run(ctx context.Context, proxy, path string) error {
 	if (proxy == "") != (path == "") {
 		return fmt.Errorf("-proxy and -path need each other")
 	}
-	const root = "../.."
-	for _, args := range [][]string{{"go", "run", "./tools/js-engine"}, {"go", "run", "./tools/web-api"}, {"go", "run", "./tools/client-wasm"}, {"node", "portal/build.mjs"}} {
-		cmd := exec.CommandContext(ctx, args[0], args[1:]...)
-		cmd.Dir, cmd.Stdout, cmd.Stderr = root, os.Stderr, os.Stderr
-		if err := cmd.Run(); err != nil {
-			return fmt.Errorf("%s: %w", cmd, err)
+	tag, found := gotag.Find(ctx, root)
+	if !found {
+		var err error
+		tag, err = makeTag(ctx)
+		if err != nil {
+			return err
 		}
 	}
-	tag, err := gotag.Make(ctx, root)
-	if err != nil {
-		return err
-	}
-	fmt.Printf("%s is commit %s, a module of %.1f MB. Publish it: git push origin %[1]s\n", tag.Name, tag.Commit, float64(tag.Size)/1e6)
+	fmt.Printf("%s is commit %s. Publish it: git push origin %[1]s\n", tag.Name, tag.Commit)
 	if proxy == "" {
 		return nil
 	}
@@ -55,4 +51,19 @@ func run(ctx context.Context, proxy, path string) error {
 		proxy = filepath.Join(root, proxy)
 	}
 	return tag.WriteProxy(ctx, proxy, path)
+}
+
+// root is the repository, as seen from tools/release.
+const root = "../.."
+
+func makeTag(ctx context.Context) (gotag.Tag, error) {
+	for _, args := range [][]string{{"go", "run", "./tools/js-engine"}, {"go", "run", "./tools/web-api"}, {"go", "run", "./tools/client-wasm"}, {"node", "portal/build.mjs"}} {
+		cmd := exec.CommandContext(ctx, args[0], args[1:]...) //nolint:gosec // the commands above
+		cmd.Dir, cmd.Stdout, cmd.Stderr = root, os.Stderr, os.Stderr
+		err := cmd.Run()
+		if err != nil {
+			return gotag.Tag{}, fmt.Errorf("%s: %w", cmd, err)
+		}
+	}
+	return gotag.Make(ctx, root)
 }
