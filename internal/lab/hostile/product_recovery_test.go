@@ -121,7 +121,7 @@ func (n *network) review(s *service, m *person, acceptLoss uint64) (*founding.Ch
 	}
 	reviewed, err := member.Review(n.ctx, want)
 	refusal, ok := errors.AsType[*signing.Error](err)
-	if ok && s.forged && strings.Contains(refusal.Message, "since your last visit") {
+	if ok && namesForgery(s, refusal) {
 		n.succeeds("a member notices forged access", nil)
 	} else if ok {
 		want.AcceptChanges = refusal.Changes
@@ -138,6 +138,12 @@ func (n *network) review(s *service, m *person, acceptLoss uint64) (*founding.Ch
 	return checked, errors.Join(
 		h.stateDir().SaveAnchor(n.ctx, checked.Anchor(), &checked.Statement),
 		member.Note(n.ctx, signing.Candidate{Key: s.key, Previous: previous}))
+}
+
+// namesForgery reports whether a refusal tells a member of forged tables. Other doubts, such as the new join policy
+// of a move to hardware, come up in an honest recovery too, so the member accepts them.
+func namesForgery(s *service, refusal *signing.Error) bool {
+	return s.forged && strings.Contains(refusal.Message, "since your last visit")
 }
 
 var errNoticed = errors.New("the member has read a notice about the tables, and the others do not confirm them")
@@ -247,7 +253,7 @@ func (n *network) succeed(s *service, c *client.Client, m *person, acceptLoss ui
 	}
 	_, err := member.Succeed(n.ctx, want)
 	refusal, ok := errors.AsType[*signing.Error](err)
-	if ok && refusal.Reason == signing.ReasonChanged && !s.forged {
+	if ok && refusal.Reason == signing.ReasonChanged && !namesForgery(s, refusal) {
 		want.AcceptChanges = refusal.Changes
 		_, err = member.Succeed(n.ctx, want)
 	}
