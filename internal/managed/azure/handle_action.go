@@ -39,7 +39,7 @@ func (s *Server) createdNetwork(c *call) (model.Network, error) {
 	n, err := s.network(c)
 	if err == nil && !n.EverServed() {
 		todo := "Wait until it is created"
-		if n.Status.ProvisioningState == model.StateFailed {
+		if n.Status.CreationFailed() {
 			todo = "Create it again, or delete it"
 		}
 		err = errorf(http.StatusConflict, CodeResourceNotReady, "", "The network %q is not ready (%s). %s.", n.ID.Name, n.Status.ProvisioningState, todo)

@@ -155,6 +155,8 @@ func (w *world) illness() string {
 	return ""
 }
 
+const askToRecover = "recover the network"
+
 // remedies are the sentences of a status that ask a person for something, and what the person then does.
 var remedies = []struct {
 	says string
@@ -163,12 +165,13 @@ var remedies = []struct {
 	{"To remove them, delete the network", (*world).createAgain},
 	{"If a disk is lost for good, delete its PersistentVolumeClaim", (*world).deleteDestroyedClaims},
 	{"restore the network from a backup", (*world).createAgain}, // there is none
+	{"Restore a backup under another name", (*world).createAgain},
 	{"delete the network and create it again", (*world).createAgain},
 	{"delete it and create it again", (*world).createAgain},
 	{"create it again to start empty", (*world).createAgain},
 	{"Create the network again, or delete it", (*world).createAgain},
 	{"cancel this recovery and start another one", (*world).cancel},
-	{"recover the network", func(w *world) { w.request(model.KindRecover, "{}") }},
+	{askToRecover, func(w *world) { w.request(model.KindRecover, "{}") }},
 }
 
 // createAgain deletes the Network. settle applies its file again.
@@ -207,7 +210,7 @@ func (w *world) told() string {
 func (w *world) remedy() int {
 	text := w.told()
 	for i, r := range remedies {
-		if strings.Contains(text, r.says) {
+		if strings.Contains(text, r.says) && (r.says != askToRecover || runningKind(w.network()) != model.KindRecover) {
 			return i
 		}
 	}

@@ -32,7 +32,7 @@ const portSelf = "8002"
 
 type object = map[string]any
 
-// nodeAt returns the node with an address, or nil. The Service leads to a running node whose pod has its label.
+// nodeAt returns the node with an address, or nil. The Service leads to a node that is ready, and whose pod has its label.
 func (w *world) nodeAt(address string) (n *node, port string) {
 	host, port, err := net.SplitHostPort(address)
 	if err != nil {
@@ -42,7 +42,7 @@ func (w *world) nodeAt(address string) (n *node, port string) {
 		if n.ip == host {
 			return n, port
 		}
-		if host == serviceIP && n.runs() {
+		if host == serviceIP && n.runs() && n.endorsed != nil {
 			pod := named[*corev1.Pod](&w.api, n.name)
 			if pod != nil && pod.Labels[v1alpha1.LabelServes] != "" {
 				return n, port

@@ -50,6 +50,32 @@ func (d *Driver) keepUnreadCopy(ctx context.Context, k key, n *disk) error {
 	return d.markUnread(ctx, resource, n.claim)
 }
 
+// removePodsOfKeptDisks is for a tool that restores a node's pod after the operator has set that node's disk aside.
+// Nothing else would stop the pod. Its node would write to the kept disk, and ask to join the service again and again.
+func (d *Driver) removePodsOfKeptDisks(ctx context.Context, k key, inUse []disk) error {
+	var pods corev1.PodList
+	err := d.o.Client.List(ctx, &pods, client.InNamespace(k.namespace), client.MatchingFields{indexNetwork: k.name})
+	if err != nil {
+		return fmt.Errorf("list pods of %s: %w", k, err)
+	}
+	for i := range pods.Items {
+		pod := &pods.Items[i]
+		isOfNode := slices.ContainsFunc(inUse, func(n disk) bool { return n.claim.Name == pod.Name })
+		if isOfNode || pod.DeletionTimestamp != nil || pod.Labels[v1alpha1.LabelTask] != "" {
+			continue
+		}
+		claim := &corev1.PersistentVolumeClaim{}
+		err = d.o.Client.Get(ctx, client.ObjectKeyFromObject(pod), claim)
+		if err == nil && retained(claim) {
+			err = d.remove(ctx, pod, client.Preconditions{UID: &pod.UID})
+		}
+		if client.IgnoreNotFound(err) != nil {
+			return fmt.Errorf("remove the pod %s, whose disk is set aside: %w", pod.Name, err)
+		}
+	}
+	return nil
+}
+
 // KeepBeyond implements driver.Driver.
 func (d *Driver) KeepBeyond(ctx context.Context, network string, last synod.TxID) error {
 	k, all, err := d.disksOf(ctx, network)

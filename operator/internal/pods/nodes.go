@@ -46,6 +46,10 @@ func (d *Driver) Nodes(ctx context.Context, network string) ([]driver.Node, erro
 	}
 	if resource != nil && resource.DeletionTimestamp == nil && k == k.of() {
 		d.pinNodes(ctx, resource, all)
+		err = d.removePodsOfKeptDisks(ctx, k, all)
+		if err != nil {
+			return nil, err
+		}
 		if verdict, _ := d.checkDisks(ctx, k, resource); verdict == keepsNothing {
 			if err := d.markVolatile(ctx, resource, all); err != nil {
 				return nil, err
@@ -77,7 +81,7 @@ func (d *Driver) node(ctx context.Context, k key, resource *v1alpha1.Network, n 
 	}
 	out := driver.Node{
 		Ordinal: n.ordinal, Kind: n.Kind, Release: n.Release, StartedAt: n.StartedAt, Reader: n.Reader, Spare: n.Spare, DiskFrom: n.LedgerFrom, Lent: n.Lent,
-		NetworkSince: n.NetworkSince, Provisional: n.Provisional,
+		DiskTo: uint64(n.Ends.Disk.SeqNo), NetworkSince: n.NetworkSince, Provisional: n.Provisional,
 	}
 	pod := n.pod
 	if n.Files != nil {

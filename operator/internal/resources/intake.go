@@ -136,7 +136,7 @@ func (s *Store) tellFailure(ctx context.Context, o *v1alpha1.Network) error {
 	}
 	message := fmt.Sprintf("%s failed: %s", op.Kind, op.Error.Message)
 	if op.Error.Code == model.CodeFirstNodeFailed { // retryCreation does not try again
-		message = strings.TrimSuffix(message, ".") + ". To try again, change the spec, or delete the network and create it again"
+		message = strings.TrimSuffix(message, ".") + ". " + createAgainHint
 	}
 	return s.complain(ctx, o, model.StateFailed, message)
 }
@@ -537,6 +537,9 @@ func (s *Store) prepare(o *v1alpha1.Network, op *model.Operation) error {
 		d.RestoreFrom = &in.RestoreSource
 	default:
 		recoversFound := op.Kind == model.KindRecover && status.HasFoundDisks()
+		if !serves && !recoversFound && status.CreationFailed() {
+			return refuse("The network has no service, because its creation has failed or was canceled. " + createAgainHint + ".")
+		}
 		if !serves && !recoversFound {
 			return refuse("The network has no service yet: wait until it is created.")
 		}

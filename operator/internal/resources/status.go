@@ -337,5 +337,11 @@ func ready(s model.Status) model.Condition {
 	if s.ProvisioningState != model.StateSucceeded {
 		c.Status = "False"
 	}
+	if s.CreationFailed() && s.ProvisioningState == model.StateCanceled && !s.HasFoundDisks() {
+		c.Message = "the creation was canceled, so the network has no service. " + createAgainHint
+	}
 	return c
 }
+
+// createAgainHint is for a network whose creation the operator does not repeat by itself.
+const createAgainHint = "To try again, change the spec, or delete the network and create it again"

@@ -173,6 +173,8 @@ type Node struct {
 	// DiskFrom is the entry from which on the ledger on the disk of a stopped node has no gap; 0 if the
 	// driver has not read it. Lent is the number of nodes that were started with this part.
 	DiskFrom uint64
+	// DiskTo is the last signature of that ledger; 0 if no recovery has read the disk.
+	DiskTo uint64
 	Lent     int
 }
 

@@ -34,9 +34,11 @@ func (n NodeView) isWaitingSpare() bool {
 	return n.Spare && n.Alive && n.Waiting != "" && n.NodeID == ""
 }
 
-// hasHistory reports whether the disk of a stopped node has ledger entries before the given one.
+// hasHistory reports whether the disk of a stopped node has the ledger entries directly before the given one. An old
+// copy of a disk can end earlier. Nodes cannot use its files across the gap, so a spare would wait in vain.
 func (n NodeView) hasHistory(before uint64) bool {
-	return !n.Alive && n.LedgerFrom != 0 && n.LedgerFrom < before
+	endsEarlier := n.DiskTo != 0 && n.DiskTo+1 < before
+	return !n.Alive && n.LedgerFrom != 0 && n.LedgerFrom < before && !endsEarlier
 }
 
 // spareIsUseless reports whether a waiting spare can bring nothing: the running nodes have everything, or

@@ -50,7 +50,7 @@ func Next(d model.Desired, o Observed) []Step {
 		p.planPause()
 	case o.Restoring:
 		p.planRestore()
-	case p.recoveryBroken():
+	case p.recoveryBroken(), p.onlyJoinersRun():
 		p.stopForRecovery()
 	case p.recoversUnasked():
 		p.planUnaskedRecovery()

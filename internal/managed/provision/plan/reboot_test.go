@@ -37,17 +37,19 @@ func TestLostQuorumIsRecoveredUnaskedOnlyIfItCannotReturn(t *testing.T) {
 		change func(*plan.Observed)
 		want   string
 	}{
-		"keepers":                {reboot.Keepers, ended, nil, recovers},
-		"sealed resume":          {reboot.SealedResume, ended, nil, recovers},
-		"half of the voters":     {reboot.Keepers, []string{"0 vtd", "1 vtd", "2 vt", "3 vt"}, nil, recovers},
-		"only a new node runs":   {reboot.Keepers, []string{"0 vtd", "1 vtd", "2"}, noneResponds, recovers},
-		"no choice":              {"", ended, nil, waits},
-		"people":                 {reboot.People, ended, nil, waits},
-		"a silent node":          {reboot.Keepers, []string{"0 vtd", "1 vts", "2 vt"}, nil, waits},
-		"an election may end it": {reboot.Keepers, ended, func(o *plan.Observed) { o.Leaderless = time.Second }, waits},
-		"a ledger in memory":     {reboot.Keepers, ended, func(o *plan.Observed) { o.Nodes[2].Volatile = "no disk" }, waits},
-		"a foreign node":         {reboot.Keepers, ended, func(o *plan.Observed) { o.Foreign = []plan.ForeignNode{{}} }, waits},
-		"a recovery has begun":   {reboot.Keepers, []string{"0 vtd", "1 c"}, noneResponds, waits},
+		"a node that never served": {"", []string{"0 vtd", "1 vtd", "2 u"}, noneResponds, "StopNodes Recovery"},
+		"a node that has served":   {"", []string{"0 vtd", "1 vtd", "2"}, noneResponds, waits},
+		"keepers":                  {reboot.Keepers, ended, nil, recovers},
+		"sealed resume":            {reboot.SealedResume, ended, nil, recovers},
+		"half of the voters":       {reboot.Keepers, []string{"0 vtd", "1 vtd", "2 vt", "3 vt"}, nil, recovers},
+		"only a new node runs":     {reboot.Keepers, []string{"0 vtd", "1 vtd", "2"}, noneResponds, recovers},
+		"no choice":                {"", ended, nil, waits},
+		"people":                   {reboot.People, ended, nil, waits},
+		"a silent node":            {reboot.Keepers, []string{"0 vtd", "1 vts", "2 vt"}, nil, waits},
+		"an election may end it":   {reboot.Keepers, ended, func(o *plan.Observed) { o.Leaderless = time.Second }, waits},
+		"a ledger in memory":       {reboot.Keepers, ended, func(o *plan.Observed) { o.Nodes[2].Volatile = "no disk" }, waits},
+		"a foreign node":           {reboot.Keepers, ended, func(o *plan.Observed) { o.Foreign = []plan.ForeignNode{{}} }, waits},
+		"a recovery has begun":     {reboot.Keepers, []string{"0 vtd", "1 c"}, noneResponds, waits},
 	} {
 		o := provisiontest.Scene(tc.nodes...)
 		o.Leaderless = time.Minute

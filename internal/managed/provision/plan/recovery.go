@@ -52,6 +52,18 @@ func (p *planner) recoveryBroken() bool {
 	return p.o.WasRecovering && !firstRuns && p.o.allUnresponsive()
 }
 
+// onlyJoinersRun reports whether all nodes have ended, except new ones that have never served. These wait for the
+// ended nodes for ever, and do not respond. They are no majority, so the recovery begins without a user's request.
+func (p *planner) onlyJoinersRun() bool {
+	running := slices.DeleteFunc(slices.Clone(p.o.Nodes), func(n NodeView) bool { return !n.Alive })
+	hasServed := func(n NodeView) bool {
+		return n.Kind != driver.KindJoin || n.LedgerFrom != 0 || !n.CertificateNotAfter.IsZero()
+	}
+	// Nodes of the earliest releases report no LedgerFrom, so a restarted server cannot tell whether they have served.
+	mostHaveEnded := 2*len(running) <= len(p.o.Nodes)
+	return !p.o.Service.Known && p.o.allUnresponsive() && mostHaveEnded && !slices.ContainsFunc(running, hasServed)
+}
+
 // lastRecoveries returns the newest nodes, as far as each was started to recover.
 func (p *planner) lastRecoveries() []NodeView {
 	first := len(p.o.Nodes)
