@@ -173,9 +173,9 @@ type Node struct {
 	// DiskFrom is the entry from which on the ledger on the disk of a stopped node has no gap; 0 if the
 	// driver has not read it. Lent is the number of nodes that were started with this part.
 	DiskFrom uint64
+	Lent     int
 	// DiskTo is the last signature of that ledger; 0 if no recovery has read the disk.
 	DiskTo uint64
-	Lent     int
 }
 
 // MayHaveData reports whether the node's disk may have a ledger that users have written to. A node gets its ID before it
