@@ -36,8 +36,11 @@ func (u *networkUp) requestFor(ctx context.Context, cl *armclient.Client, wanted
 	if waiting != nil && waiting.For != model.WaitingForSuccessions {
 		return wanted, u.recoveryError(&existing, member, serviceCert)
 	}
-	u.recogniseNewKey(ctx, &existing.Properties)
 	wanted.Tags = existing.Tags
+	if existing.Properties.ServiceCertificate == "" { // this request founds the service, so it must fit its charter
+		return wanted, nil
+	}
+	u.recogniseNewKey(ctx, &existing.Properties)
 	if !u.passed("node-count") {
 		wanted.Properties.NodeCount = 0
 	}
