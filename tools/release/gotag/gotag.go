@@ -92,7 +92,11 @@ func Make(ctx context.Context, dir string) (Tag, error) {
 // Find returns the tag that Make has made for HEAD of the clone in dir. found is false if there is none.
 // The generated files depend on the version and the settings of Go, so making the tag again can give other content.
 func Find(ctx context.Context, dir string) (t Tag, found bool) {
-	t.clone = clone{dir: dir}
+	root, err := clone{dir: dir}.git(ctx, nil, "rev-parse", "--show-toplevel")
+	if err != nil {
+		return t, false
+	}
+	t.clone = clone{dir: root}
 	source, err := t.clone.git(ctx, nil, "cat-file", "blob", "HEAD:"+versionFile)
 	if err != nil {
 		return t, false

@@ -235,7 +235,8 @@ func TestFindReturnsOnlyTheTagOfThisCommit(t *testing.T) {
 		t.Fatal(err)
 	}
 	write(t, dir, map[string]string{engineDir + "/quickjs.wasm": "of another version of Go"})
-	tag, found := Find(t.Context(), dir)
+	t.Chdir(filepath.Join(dir, "serve")) // the command names the clone by a relative path
+	tag, found := Find(t.Context(), "..")
 	if !found || tag.Commit != made.Commit {
 		t.Fatalf("got %s, %t, want %s", tag.Commit, found, made.Commit)
 	}
