@@ -127,5 +127,10 @@ func TestStatusOffersTheThresholdOnce(t *testing.T) {
 	}
 	s.run(0, found[1], "Open")
 	s.run(0, s.run(0, "status --as m1", warning+`.* Vote on.*\n    synod (.*)\n`)[1], "Accepted")
+
+	// The one share of the earlier threshold opens new data until the ledger secret is replaced.
+	const rekey = "the earlier shares still open new data"
+	s.run(0, s.run(0, "status --as m0", rekey+`.*\n    synod (.*trigger_ledger_rekey.*)\n`)[1], "Open")
+	s.run(0, s.run(0, "status --as m1", rekey+`.* Vote on.*\n    synod (.*)\n`)[1], "Accepted")
 	s.run(0, "status --as m0", "Nothing waits")
 }
