@@ -55,6 +55,9 @@ LEDGER_JAVA    = .cache/ledger-java/Story.class
 UNWATCHED      = synod/internal/script/js/engine modernc.org/sqlite/lib \
                  $(addprefix crypto/internal/fips140/,nistec nistec/fiat bigmod edwards25519/field mlkem)
 RACE           = -race $(UNWATCHED:%='-gcflags=%=-dwarf=false -race=false')
+# Go 1.27 compiles unwatched code to allocate small objects without telling the detector. The detector then takes
+# an object for the one that was at its address before, and reports a false race.
+RACE_ENV       = CGO_ENABLED=1 GOEXPERIMENT=nosizespecializedmalloc
 # make check also tests these packages under the race detector.
 WATCHED        = ./internal/consensus/... $(addprefix ./internal/store/,ledger kv keyindex tree) \
                  $(addprefix ./internal/node/,custody filesync frontend historical httpd) ./internal/script/jobs ./internal/script/bundle ./jsapp
@@ -224,8 +227,8 @@ e2e-portal: needs build clients $(SAMPLE_DEPS)
 # Under the detector, all tests of whole nodes would take 14 minutes. The quick ones also join, replicate, retire and recover.
 race race-node: export GORACE = atexit_sleep_ms=0
 race-node: build $(SAMPLE_DEPS)
-	CGO_ENABLED=1 $(call test,check) -tags e2e -p $(CORES) $(RACE) $(WATCHED)
-	CGO_ENABLED=1 $(call test,test) -tags e2e -p $(CORES) $(RACE) ./internal/node
+	$(RACE_ENV) $(call test,check) -tags e2e -p $(CORES) $(RACE) $(WATCHED)
+	$(RACE_ENV) $(call test,test) -tags e2e -p $(CORES) $(RACE) ./internal/node
 
 # The other modules with tests, except the operator's. Go's cache of results watches no file outside a module.
 unit-modules: build setup $(GO_WORK)
@@ -262,8 +265,8 @@ long: needs build clients setup ledger-sdks keycloak $(E2E_DEPS) ## the tests of
 
 race: export SYNOD_SEARCH = make race
 race: race-node ## all unit tests under the race detector
-	CGO_ENABLED=1 $(call test,check) -p $(CORES) $(RACE) $(call except,./e2e/... $(WATCHED))
-	cd operator && CGO_ENABLED=1 $(call test,check) -p $(CORES) $(RACE) ./...
+	$(RACE_ENV) $(call test,check) -p $(CORES) $(RACE) $(call except,./e2e/... $(WATCHED))
+	cd operator && $(RACE_ENV) $(call test,check) -p $(CORES) $(RACE) ./...
 
 year: build ## a managed network lives through many faults
 	tools/needs year
