@@ -95,6 +95,8 @@ eventually is 0 silent 1
 up 0 "bank-0 votes" replace 0
 
 echo "== all lose power"
+# A host offers its ledger only once it has seen its node vote, which can be a round later than up.sh sees it.
+eventually grep -q "votes in the seat bank-0" "$NAME/seat0/disk/log"
 for node in 0 1 2; do power_off $node; done
 up 1 "may have commits" replace 1
 for node in 0 1 2; do boot $node; done
