@@ -80,7 +80,9 @@ func fillMemory(t *testing.T) *watched {
 	}
 	x.eventually(time.Minute, "the network has room", func() bool {
 		n := x.network("net1")
-		return add() == nil && n.Condition(model.ConditionStoreFull).Type == "" && n.Condition(model.ConditionMemoryLow).Type == ""
+		return n.Condition(model.ConditionStoreFull).Type == "" && n.Condition(model.ConditionMemoryLow).Type == ""
 	}, func() any { return x.network("net1").Status.Conditions })
+	// A write in each round of the wait above would fill the larger nodes too, within seconds.
+	x.eventually(time.Minute, "a write succeeds", func() bool { return add() == nil }, func() any { return x.network("net1").Status })
 	return x
 }
