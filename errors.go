@@ -3,6 +3,7 @@ package synod
 import (
 	"bytes"
 	"encoding/json"
+	"errors"
 	"fmt"
 )
 
@@ -42,6 +43,12 @@ func (e *Error) Error() string { return e.Code + ": " + e.Message }
 
 // Unwrap returns the cause.
 func (e *Error) Unwrap() error { return e.Cause }
+
+// HasStatus reports whether err is or wraps an Error with this HTTP status.
+func HasStatus(err error, status int) bool {
+	refused, ok := errors.AsType[*Error](err)
+	return ok && refused.Status == status
+}
 
 // MarshalJSON returns the whole response body: compact and without HTML escapes, as in CCF.
 func (e *Error) MarshalJSON() ([]byte, error) {

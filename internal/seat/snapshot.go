@@ -2,7 +2,6 @@ package seat
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"log/slog"
 	"net/http"
@@ -66,8 +65,7 @@ func (h *host) takeSnapshot(ctx context.Context, cl *client.Client, old snapshot
 
 func newestSnapshot(ctx context.Context, cl *client.Client) (snapshot, error) {
 	resp, err := cl.Do(ctx, client.Request{Method: http.MethodHead, Path: "/node/snapshot"})
-	refused, ok := errors.AsType[*synod.Error](err)
-	if ok && refused.Status == http.StatusNotFound {
+	if synod.HasStatus(err, http.StatusNotFound) {
 		return snapshot{}, nil
 	}
 	if err != nil {

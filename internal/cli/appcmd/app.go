@@ -218,7 +218,7 @@ func deploy(cmd *cobra.Command, n *command.Conn, p *command.Printer, off *propos
 			"add the missing upgrade, or copy the rows to a new table with the new key. If the table is empty, or this undoes a wrong deployment, pass --yes")
 	}
 	prop, waits, err := propose.DecideAs(cmd, n, as, body)
-	if refused, ok := errors.AsType[*synod.Error](err); ok && refused.Status == http.StatusRequestEntityTooLarge {
+	if synod.HasStatus(err, http.StatusRequestEntityTooLarge) {
 		return hint.Add(err, "deploy with --no-source for a smaller bundle, or raise the nodes' max_body_size")
 	}
 	if err != nil {

@@ -7,6 +7,7 @@ import (
 
 	"synod"
 	"synod/client"
+	"synod/internal/member/state"
 )
 
 // NoQuorumHint says what to do about a service in which nothing can be committed.
@@ -19,9 +20,8 @@ var ErrQuorumUnknown = errors.New("this node's release cannot ask the other node
 // ConfirmQuorum returns nil if a majority of the nodes commits the service's newest state. It does not rely on
 // the node's own view, because a primary that is cut off still takes itself for the primary.
 func ConfirmQuorum(ctx context.Context, cl *client.Client) error {
-	_, err := cl.Do(ctx, client.Request{Path: "/node/root", Header: http.Header{"X-Synod-Consistency": {"linearizable"}}})
-	refused, ok := errors.AsType[*synod.Error](err)
-	if ok && (refused.Status == http.StatusNotFound || refused.Status == http.StatusBadRequest) {
+	_, err := state.AskMajority(ctx, cl)
+	if synod.HasStatus(err, http.StatusNotFound) || synod.HasStatus(err, http.StatusBadRequest) {
 		return ErrQuorumUnknown
 	}
 	if err != nil {

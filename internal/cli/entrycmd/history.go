@@ -73,8 +73,7 @@ func (h *history) connect(ctx context.Context, opts []client.Option) (*client.Se
 // isUnconfirmed reports whether a node responds, but cannot serve. So does a follower that is behind the
 // remembered root, and cannot ask the primary whether that is a rollback.
 func isUnconfirmed(err error) bool {
-	refused, ok := errors.AsType[*synod.Error](err)
-	return ok && refused.Status == http.StatusServiceUnavailable && client.StageOf(err) == client.StageConnection
+	return synod.HasStatus(err, http.StatusServiceUnavailable) && client.StageOf(err) == client.StageConnection
 }
 
 // connectUnconfirmed lets scripts of release 0.3.0 still get a receipt from such a node. A host can cause

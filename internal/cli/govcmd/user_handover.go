@@ -145,7 +145,7 @@ func (h *handover) find(ctx context.Context, certs ...*x509.Certificate) (*x509.
 			} `json:"userData"`
 		}
 		err := h.service.Governance(ctx, "service/users/"+sha256hex.Sum(cert.Raw), &user)
-		if !hasStatus(err, http.StatusNotFound) {
+		if !synod.HasStatus(err, http.StatusNotFound) {
 			return cert, userRights{data: user.Row.Data}, err
 		}
 	}
@@ -219,9 +219,4 @@ func (h *handover) printFailure(p *command.Printer, err error, advice string) er
 	}
 	err = waits.Print(p, map[string]any{"proposal": h.proposal}, "renewed")
 	return hint.Add(err, advice)
-}
-
-func hasStatus(err error, status int) bool {
-	refused, ok := errors.AsType[*synod.Error](err)
-	return ok && refused.Status == status
 }

@@ -47,7 +47,7 @@ func (h *handover) dialAs(name string, cert *x509.Certificate) (*client.Client, 
 func ledgerRoles(ctx context.Context, caller *client.Client, cert *x509.Certificate) ([]string, error) {
 	var user wire.User
 	_, err := caller.Get(ctx, ledgerUserPath(cert), &user)
-	if hasStatus(err, http.StatusUnauthorized) || hasStatus(err, http.StatusNotFound) {
+	if synod.HasStatus(err, http.StatusUnauthorized) || synod.HasStatus(err, http.StatusNotFound) {
 		return nil, nil
 	}
 	return user.AssignedRoles, err

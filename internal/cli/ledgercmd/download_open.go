@@ -31,10 +31,7 @@ const headerBytes = 8
 
 var errDiffers = errors.New("the file has other bytes than the service")
 
-func isNotFound(err error) bool {
-	wire, ok := errors.AsType[*synod.Error](err)
-	return ok && wire.Status == http.StatusNotFound
-}
+func isNotFound(err error) bool { return synod.HasStatus(err, http.StatusNotFound) }
 
 // openFile fetches the committed entries after the complete files, if the nodes can send them.
 func (d *ledgerCopy) openFile(ctx context.Context) error {

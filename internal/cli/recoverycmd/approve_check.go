@@ -139,7 +139,7 @@ func (a *approveCommand) checkFor(ctx context.Context, m *approver) error {
 		return nil
 	}
 	_, err = a.client.Get(ctx, succession.Path, nil)
-	mayVouch := len(a.hosts)+len(m.Operators) > 0 && !hasStatus(err, http.StatusNotFound)
+	mayVouch := len(a.hosts)+len(m.Operators) > 0 && !synod.HasStatus(err, http.StatusNotFound)
 	// No host vouches for a copy, because keepers would take it for the successor.
 	if mayVouch && time.Since(a.attempt.reached) < hostTime && !a.attempt.isCopy {
 		return errNoHostYet

@@ -36,7 +36,7 @@ func (a *approveCommand) round(ctx context.Context) error {
 	}
 	r, err := a.client.Recovery(ctx)
 	switch {
-	case hasStatus(err, http.StatusNotFound):
+	case synod.HasStatus(err, http.StatusNotFound):
 		a.say("this service has never been recovered. If it is down, its operator must start the recovery first")
 		a.attempt.result.Open = true
 		a.checkQuorum(ctx)

@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"synod"
 	"synod/client"
 	"synod/internal/base/textfile"
 	"synod/internal/cli/command"
@@ -153,7 +154,7 @@ Typed in a terminal, it waits for the shares of other members.`,
 			submit, share = member.SubmitEncryptedShare, sealed.Encrypted
 		}
 		response, err := submit(ctx, share)
-		if hasStatus(err, http.StatusForbidden) {
+		if synod.HasStatus(err, http.StatusForbidden) {
 			// The share may have come after the threshold, but the signature still counts.
 			check.afterwards(cmd, n, []string{*as}, false)
 		}

@@ -13,6 +13,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"synod"
 	"synod/client"
 	"synod/internal/base/ctxtime"
 	"synod/internal/base/printable"
@@ -80,7 +81,7 @@ func printStatus(ctx context.Context, env *command.Env, cl *client.Client, p *co
 		return err
 	}
 	r, err := cl.Recovery(ctx)
-	if hasStatus(err, http.StatusNotFound) && !unverified {
+	if synod.HasStatus(err, http.StatusNotFound) && !unverified {
 		return p.Line(map[string]any{"recovered": false, "sealing": sealing}, "This service has never been recovered. Nothing to do.\n%s", sealingText(sealing))
 	}
 	if err != nil {

@@ -84,7 +84,7 @@ func (s *successionSigner) afterwards(cmd *cobra.Command, n *command.Conn, names
 	}
 	defer done()
 	_, err = cl.Get(ctx, succession.Path, nil)
-	if hasStatus(err, http.StatusNotFound) {
+	if synod.HasStatus(err, http.StatusNotFound) {
 		return // CCF, or an earlier release
 	}
 	want, err := s.said()
@@ -158,9 +158,9 @@ func (s *successionSigner) awaitOpening(ctx context.Context, n *command.Conn, cl
 		switch {
 		case ctx.Err() != nil:
 			return errNotOpen
-		case hasStatus(err, http.StatusNotFound):
+		case synod.HasStatus(err, http.StatusNotFound):
 			return nil // the service has never been recovered
-		case hasStatus(err, http.StatusServiceUnavailable), hasStatus(err, http.StatusInternalServerError):
+		case synod.HasStatus(err, http.StatusServiceUnavailable), synod.HasStatus(err, http.StatusInternalServerError):
 			if !s.wait && !sharesComplete {
 				return err
 			}
@@ -292,9 +292,4 @@ func SuccessionLine(p *signing.Progress) string {
 		line += ". Clients with a trust file wait until members run synod recovery approve or synod trust sign. A copy beside the original needs no succession"
 	}
 	return line
-}
-
-func hasStatus(err error, status int) bool {
-	refused, ok := errors.AsType[*synod.Error](err)
-	return ok && refused.Status == status
 }

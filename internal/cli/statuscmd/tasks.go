@@ -192,8 +192,7 @@ func (s *survey) checkSource(ctx context.Context, id string, body []byte) error 
 
 func (s *survey) readRecovery(ctx context.Context, node *client.Client) error {
 	r, err := node.Recovery(ctx)
-	refused, ok := errors.AsType[*synod.Error](err)
-	if ok && refused.Status == http.StatusNotFound {
+	if synod.HasStatus(err, http.StatusNotFound) {
 		return nil
 	}
 	if err != nil {

@@ -51,7 +51,7 @@ func (b *ballotReader) get(path string, out any) error {
 		return errors.New("the ledger since the anchor is too long")
 	}
 	err := getJSON(b.node, path, out)
-	for attempt := 1; attempt <= busyMax && hasStatus(err, statusUnavailable) && !lacksLedgerFile(err); attempt++ {
+	for attempt := 1; attempt <= busyMax && synod.HasStatus(err, statusUnavailable) && !lacksLedgerFile(err); attempt++ {
 		err = getJSON(b.node, fmt.Sprintf("%s&attempt=%d", path, attempt), out) // a Gatherer keeps the response to each path
 	}
 	return err

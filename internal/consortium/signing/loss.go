@@ -22,7 +22,7 @@ type losses struct {
 // lacksLedgerFile reports whether a node has refused a proof for that reason. Released nodes use the same status
 // and code when they are only busy.
 func lacksLedgerFile(err error) bool {
-	return hasStatus(err, statusUnavailable) && strings.Contains(err.Error(), "lacks the ledger file")
+	return synod.HasStatus(err, statusUnavailable) && strings.Contains(err.Error(), "lacks the ledger file")
 }
 
 // compare demands a history that extends the records, Recovery.Read and the trust file. No root of an earlier key can

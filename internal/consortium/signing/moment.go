@@ -86,9 +86,9 @@ func (m *moment) readRoot() error {
 		return refuse(ReasonNotOpen, "the service is not open yet: its status is %.40q", network.Status)
 	}
 	switch {
-	case hasStatus(err, statusNotFound):
+	case synod.HasStatus(err, statusNotFound):
 		return refuse(ReasonUnsupported, "the node serves no signed roots: it is of CCF, or of a release before 0.3.0")
-	case hasStatus(err, statusUnavailable):
+	case synod.HasStatus(err, statusUnavailable):
 		return refuse(ReasonAgain, "the node has no committed root yet: %v", err)
 	case err != nil:
 		return err
@@ -150,7 +150,7 @@ func (m *moment) checkCommitted() error {
 
 func (m *moment) readMessages() error {
 	body, err := get(m.node, succession.Path)
-	if hasStatus(err, statusNotFound) {
+	if synod.HasStatus(err, statusNotFound) {
 		return nil
 	}
 	if err != nil {
@@ -235,9 +235,4 @@ func getJSON(node *evidence.Gatherer, path string, out any) error {
 		return fmt.Errorf("GET %s: %w", path, err)
 	}
 	return nil
-}
-
-func hasStatus(err error, status int) bool {
-	refused, ok := errors.AsType[*synod.Error](err)
-	return ok && refused.Status == status
 }

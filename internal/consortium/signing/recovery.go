@@ -65,7 +65,7 @@ func ReadOffer(node *evidence.Gatherer, certificate string) (*recovery.Offer, er
 func (m *moment) readFoundings() (*founding.Answer, error) {
 	answer := &founding.Answer{}
 	err := getJSON(m.node, "/node/founding?earlier=true", answer)
-	if err != nil && !hasStatus(err, statusNotFound) { // CCF, and releases up to 0.2.0
+	if err != nil && !synod.HasStatus(err, statusNotFound) { // CCF, and releases up to 0.2.0
 		return nil, err
 	}
 	return answer, nil

@@ -104,7 +104,7 @@ func (d *decision) canVote(proposalID string) (bool, error) {
 		return !slices.Contains(voters, member), nil
 	}
 	_, err := get(d.node, govwire.Path(govwire.BallotResource(proposalID, member)))
-	if hasStatus(err, statusNotFound) {
+	if synod.HasStatus(err, statusNotFound) {
 		return true, nil
 	}
 	return false, err

@@ -3,7 +3,6 @@ package todo
 import (
 	"bytes"
 	"context"
-	"errors"
 	"net/http"
 
 	"synod"
@@ -54,8 +53,7 @@ func (in *Input) readProposals(ctx context.Context, read govwire.Reader) error {
 			continue
 		}
 		err = in.readProposal(ctx, read, Proposal{ID: p.ID, Proposer: p.Proposer})
-		refused, ok := errors.AsType[*synod.Error](err)
-		if ok && refused.Status == http.StatusNotFound { // it has just been decided
+		if synod.HasStatus(err, http.StatusNotFound) { // it has just been decided
 			continue
 		}
 		if err != nil {

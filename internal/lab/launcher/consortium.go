@@ -158,7 +158,7 @@ func TrustAction(nodeID string) client.Action {
 func (c *Consortium) SubmitShares(ctx context.Context, before func()) error {
 	for i, m := range c.Members {
 		share, err := c.share(ctx, i)
-		if refused, ok := errors.AsType[*synod.Error](err); ok && refused.Status == http.StatusNotFound {
+		if synod.HasStatus(err, http.StatusNotFound) {
 			continue // this member has none
 		}
 		if err != nil {

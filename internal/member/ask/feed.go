@@ -43,8 +43,7 @@ func ServesHistory(ctx context.Context, c *client.Client) error {
 // each transaction anyway, so the signatures can serve.
 func EndMarkers(ctx context.Context, c *client.Client) []string {
 	_, err := c.Get(ctx, fmt.Sprint("/node/governance?after=", int64(math.MaxInt64)), nil) // an empty page
-	refused, isRefused := errors.AsType[*synod.Error](err)
-	if isRefused && refused.Status == http.StatusNotFound {
+	if synod.HasStatus(err, http.StatusNotFound) {
 		return []string{tables.COSESignatures}
 	}
 	return nil

@@ -20,8 +20,7 @@ var ErrUnusableShare = errors.New("the member could not use its share in a recov
 // TryShare decrypts a member's share, and forgets it. It reports whether the member has one.
 func TryShare(ctx context.Context, cl *client.Client, member synod.MemberID, encryptionKey crypto.Decrypter) (bool, error) {
 	encrypted, err := cl.EncryptedShare(ctx, member)
-	refused, ok := errors.AsType[*synod.Error](err)
-	if ok && refused.Status == http.StatusNotFound {
+	if synod.HasStatus(err, http.StatusNotFound) {
 		return false, nil
 	}
 	if err != nil {

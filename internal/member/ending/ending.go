@@ -60,8 +60,7 @@ func Read(ctx context.Context, c *client.Client, now time.Time) ([]Warning, erro
 	}
 	var expiring nodewire.Expiring
 	_, err = c.Get(ctx, "/node/expiry", &expiring)
-	refused, isRefusal := errors.AsType[*synod.Error](err)
-	if isRefusal && refused.Status == http.StatusNotFound {
+	if synod.HasStatus(err, http.StatusNotFound) {
 		err = ErrOldNode
 	}
 	all = append(all, OfUsers(expiring.Users)...)

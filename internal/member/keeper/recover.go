@@ -183,11 +183,11 @@ func (k *Keeper) step(ctx context.Context, c approved, state *monitor.State) (wa
 	case recovery.StepWait:
 	}
 	switch {
-	case hasStatus(err, http.StatusForbidden) && next != recovery.StepSign:
+	case synod.HasStatus(err, http.StatusForbidden) && next != recovery.StepSign:
 		return "the service accepts no vote or share from the keeper now", nil // usually, those of the others were enough
 	case errors.Is(err, candidate.ErrRejected):
 		err = refuse(delegation.RemedyApprove, "%v", err)
-	case hasStatus(err, http.StatusUnauthorized):
+	case synod.HasStatus(err, http.StatusUnauthorized):
 		err = refuse(delegation.RemedyApprove, "the recovering service refuses the keeper's key, which the member has revoked or replaced")
 	}
 	return waitsFor, err

@@ -218,7 +218,7 @@ func (k *Keeper) whileRunning(ctx context.Context, out *Outcome, poll monitor.Ou
 		out.take(k.keepUp(ctx, cl, poll))
 	}
 	err = k.report(ctx, cl, out)
-	if err != nil && !hasStatus(err, http.StatusUnauthorized) {
+	if err != nil && !synod.HasStatus(err, http.StatusUnauthorized) {
 		out.take(err)
 		return
 	}
@@ -244,9 +244,4 @@ func (k *Keeper) report(ctx context.Context, cl *client.Client, out *Outcome) er
 		return err
 	}
 	return client.NewMember(cl, k.signer).SubmitKeeperReport(ctx, payload)
-}
-
-func hasStatus(err error, status int) bool {
-	refused, ok := errors.AsType[*synod.Error](err)
-	return ok && refused.Status == status
 }

@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"time"
 
+	"synod"
 	"synod/client"
 	"synod/internal/base/hint"
 	"synod/internal/consortium/delegation"
@@ -45,7 +46,7 @@ func Status(ctx context.Context, cl *client.Client) (*delegation.Summary, error)
 // Delegations returns the response at govwire.PathKeepers. For a node without keepers, the error says what to do.
 func Delegations(ctx context.Context, cl *client.Client) ([]byte, error) {
 	resp, err := cl.Get(ctx, govwire.PathKeepers, nil)
-	if hasStatus(err, http.StatusNotFound) {
+	if synod.HasStatus(err, http.StatusNotFound) {
 		return nil, hint.Add(errors.New("the node knows no keepers: it runs CCF, or a release up to 0.3.0"), "upgrade all nodes of the service first")
 	}
 	if err != nil {

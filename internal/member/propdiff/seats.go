@@ -3,7 +3,6 @@ package propdiff
 import (
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"net/http"
 	"reflect"
@@ -125,8 +124,7 @@ func hasRows(tx *kv.Tx, table string) (found bool) {
 func readSeats(ctx context.Context, read Reader) ([]seats.Seat, error) {
 	var list struct{ Value []seats.Seat }
 	err := read(ctx, "service/seats", &list)
-	refused, ok := errors.AsType[*synod.Error](err)
-	if ok && refused.Status == http.StatusNotFound {
+	if synod.HasStatus(err, http.StatusNotFound) {
 		return nil, nil
 	}
 	return list.Value, err

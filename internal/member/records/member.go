@@ -3,7 +3,6 @@ package records
 import (
 	"bytes"
 	"context"
-	"errors"
 	"fmt"
 	"net/http"
 
@@ -96,8 +95,7 @@ func (m *Member) Note(ctx context.Context, candidate signing.Candidate) error {
 // MarkCopy states in the service's ledger that it is a copy. Keepers and other members do not see this one's records.
 func (m *Member) MarkCopy(ctx context.Context, key string) error {
 	err := m.publish(ctx, [][]byte{recovery.CopyMark(key)})
-	refused, ok := errors.AsType[*synod.Error](err)
-	if ok && refused.Status == http.StatusNotFound {
+	if synod.HasStatus(err, http.StatusNotFound) {
 		return nil // such a node carries no successions either
 	}
 	return err

@@ -9,6 +9,7 @@ import (
 	"synod/internal/base/ctxtime"
 	"synod/internal/consortium/recovery"
 	"synod/internal/consortium/signing"
+	"synod/internal/member/state"
 	"synod/internal/trust"
 	"synod/internal/trust/evidence"
 )
@@ -92,6 +93,6 @@ func isRunning(ctx context.Context, service signing.Original) bool {
 	defer cl.Close()
 	ctx, cancel := context.WithTimeout(ctx, originalTimeout)
 	defer cancel()
-	_, err = cl.Do(ctx, client.Request{Method: http.MethodGet, Path: "/node/root", Header: http.Header{"X-Synod-Consistency": {"linearizable"}}})
+	_, err = state.AskMajority(ctx, cl)
 	return err == nil
 }

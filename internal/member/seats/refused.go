@@ -2,7 +2,6 @@ package seats
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"net/http"
 
@@ -30,8 +29,7 @@ func Refused(ctx context.Context, cl *client.Client) ([]evidence.Unlisted, error
 	}
 	var refused, trusted nodewire.Attestations
 	_, err = primary.Get(ctx, "/node/attestations/refused", &refused)
-	failure, ok := errors.AsType[*synod.Error](err)
-	if ok && failure.Status == http.StatusNotFound {
+	if synod.HasStatus(err, http.StatusNotFound) {
 		return nil, nil
 	}
 	if err != nil || len(refused.Attestations) == 0 {

@@ -115,8 +115,7 @@ func fetch(ctx context.Context, cl *client.Client) (_ []Seat, at synod.TxID, _ e
 		Value []Seat `json:"value"`
 	}
 	resp, err := cl.Get(ctx, evidence.GovernancePath("seats"), &list)
-	refused, ok := errors.AsType[*synod.Error](err)
-	if ok && refused.Status == http.StatusNotFound {
+	if synod.HasStatus(err, http.StatusNotFound) {
 		return nil, at, ErrUnsupported
 	}
 	if err != nil {

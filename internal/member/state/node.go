@@ -18,10 +18,16 @@ import (
 	"synod/receipt"
 )
 
+// AskMajority requests the signed root with a linearizable read, which a node serves only while a majority of
+// the nodes follows its primary.
+func AskMajority(ctx context.Context, cl *client.Client) (*client.Response, error) {
+	return cl.Do(ctx, client.Request{Path: "/node/root", Header: http.Header{"X-Synod-Consistency": {"linearizable"}}})
+}
+
 // NewestRoot returns a root that has all that the service had committed before the call. A node that
 // the host has cut off from the others cannot give it. The caller verifies the signature.
 func NewestRoot(ctx context.Context, cl *client.Client) (*receipt.SignedRoot, error) {
-	resp, err := cl.Do(ctx, client.Request{Path: "/node/root", Header: http.Header{"X-Synod-Consistency": {"linearizable"}}})
+	resp, err := AskMajority(ctx, cl)
 	if err != nil {
 		return nil, err
 	}

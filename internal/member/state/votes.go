@@ -99,8 +99,7 @@ func (d Dir) readResults(ctx context.Context, cl *client.Client) results {
 	found := results{}
 	for _, v := range slices.Backward(m.Votes) {
 		p, err := cl.Proposal(ctx, v.Proposal)
-		refused, ok := errors.AsType[*synod.Error](err)
-		if ok && refused.Status == http.StatusNotFound {
+		if synod.HasStatus(err, http.StatusNotFound) {
 			found[v.Proposal] = resultOfMissing(ctx, cl, v.Proposal)
 		}
 		if err != nil || p.State == client.ProposalOpen {

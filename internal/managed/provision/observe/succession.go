@@ -2,7 +2,6 @@ package observe
 
 import (
 	"context"
-	"errors"
 	"net/http"
 	"slices"
 
@@ -18,7 +17,7 @@ import (
 // readSuccession reads how far members have come with the succession to a key.
 func readSuccession(ctx context.Context, c *client.Client, key string, listed []client.MemberInfo) (*plan.Succession, error) {
 	list, err := c.Get(ctx, succession.Path, nil)
-	if refused, ok := errors.AsType[*synod.Error](err); ok && refused.Status == http.StatusNotFound {
+	if synod.HasStatus(err, http.StatusNotFound) {
 		return &plan.Succession{Unsupported: true}, nil
 	}
 	if err != nil {
