@@ -20,7 +20,7 @@ func (d *Driver) CheckDisks(ctx context.Context, network string, ordinals []int)
 	var ended []disk
 	for _, ordinal := range ordinals {
 		i := slices.IndexFunc(all, func(n disk) bool { return n.ordinal == ordinal })
-		if i < 0 || all[i].claim.DeletionTimestamp != nil || (all[i].End != nil && all[i].End.Lost) {
+		if i < 0 || all[i].isDeleted() || (all[i].End != nil && all[i].End.Lost) {
 			return driver.Unreadable(ordinal)
 		}
 		ended = append(ended, all[i])

@@ -297,9 +297,8 @@ func (d *Driver) furthestOfNodes(ctx context.Context, network string, flags ...s
 	if err != nil {
 		return nil, err
 	}
-	// A disk that still lacks its files never had a ledger of its own. A deleted claim stays while an ended
-	// pod names it, but Kubernetes gives it to no new pod.
-	all = slices.DeleteFunc(all, func(n disk) bool { return n.Files != nil || n.claim.DeletionTimestamp != nil })
+	// A disk that still lacks its files never had a ledger of its own.
+	all = slices.DeleteFunc(all, func(n disk) bool { return n.Files != nil || n.isDeleted() })
 	best, unread, err := d.furthest(ctx, k, resource, all, flags...)
 	if err != nil {
 		return nil, err
@@ -475,6 +474,9 @@ func (d *Driver) read(ctx context.Context, r *reader) error {
 	err := d.o.Client.Get(ctx, client.ObjectKeyFromObject(r.disk.claim), claim)
 	if apierrors.IsNotFound(err) || claim.DeletionTimestamp != nil {
 		return fmt.Errorf("the disk %s has been deleted, so the remaining disks are read again", r.disk.claim.Name)
+	}
+	if err != nil {
+		return fmt.Errorf("read the claim of disk %s: %w", r.disk.claim.Name, err)
 	}
 	pod := &corev1.Pod{}
 	if err := d.o.Client.Get(ctx, client.ObjectKeyFromObject(r.pod), pod); err != nil {

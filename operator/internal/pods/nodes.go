@@ -123,7 +123,7 @@ func (d *Driver) node(ctx context.Context, k key, resource *v1alpha1.Network, n 
 	if n.Volatile != "" {
 		out.Volatile = explainVolatile(n.Volatile) + ". Then replace these nodes"
 	}
-	if n.claim.DeletionTimestamp != nil && out.Alive {
+	if n.isDeleted() && out.Alive {
 		// Kubernetes deletes the volume when the pod ends. A new node has to get the ledger before that.
 		out.Replace = true
 		out.Volatile = "somebody has deleted the PersistentVolumeClaim, so its volume goes with the pod. Do not delete the pod: the operator replaces the node"

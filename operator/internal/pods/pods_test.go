@@ -976,6 +976,32 @@ func TestFurthestNeedsLedgers(t *testing.T) {
 	}
 }
 
+// claimsUnreadable is a client whose cache cannot return single claims.
+type claimsUnreadable struct{ client.Client }
+
+var errClaimUnreadable = errors.New("the cache has not started")
+
+func (c claimsUnreadable) Get(ctx context.Context, key client.ObjectKey, o client.Object, options ...client.GetOption) error {
+	_, isClaim := o.(*corev1.PersistentVolumeClaim)
+	if isClaim {
+		return errClaimUnreadable
+	}
+	return c.Client.Get(ctx, key, o, options...)
+}
+
+// Without the claim, the driver cannot see that a person has given the disk up, and would wait for the disk.
+func TestFurthestReportsAClaimThatItCannotRead(t *testing.T) {
+	b := newBench(t)
+	b.start(spec(driver.KindJoin))
+	b.o.Client = claimsUnreadable{b.Client}
+	synctest.Test(t, func(t *testing.T) {
+		_, err := b.Furthest(t.Context(), "money/bank")
+		if !errors.Is(err, errClaimUnreadable) {
+			t.Errorf("got %v", err)
+		}
+	})
+}
+
 func TestHostIsCertifiedAndAdvertised(t *testing.T) {
 	b := newBench(t)
 	b.start(spec(driver.KindJoin))

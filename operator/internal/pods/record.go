@@ -104,6 +104,10 @@ type disk struct {
 	files *corev1.Pod // copies files to the disk
 }
 
+// isDeleted reports whether somebody has deleted the disk's claim. A deleted claim stays while a pod names it,
+// but Kubernetes gives it to no new pod.
+func (n *disk) isDeleted() bool { return n.claim.DeletionTimestamp != nil }
+
 // retained reports whether a disk is kept without a node, such as that of a deleted network.
 func retained(c *corev1.PersistentVolumeClaim) bool { return c.Labels[v1alpha1.LabelRetained] != "" }
 
@@ -153,7 +157,7 @@ func (d *Driver) disks(ctx context.Context, k key) ([]disk, error) {
 			continue
 		}
 		n := disk{ordinal: ordinal, record: recordOf(c), claim: c, pod: podOf[c.Name], files: podOf[c.Name+taskFiles]}
-		if c.DeletionTimestamp != nil && n.pod == nil {
+		if n.isDeleted() && n.pod == nil {
 			continue // only its volume is still being removed
 		}
 		all = append(all, n)
