@@ -537,13 +537,13 @@ func (s *Store) prepare(o *v1alpha1.Network, op *model.Operation) error {
 		d.RestoreFrom = &in.RestoreSource
 	default:
 		recoversFound := op.Kind == model.KindRecover && status.HasFoundDisks()
-		if !serves && !recoversFound && status.CreationFailed() {
+		lacksService := !serves && !recoversFound
+		switch {
+		case lacksService && status.CreationFailed():
 			return refuse("The network has no service, because its creation has failed or was canceled. " + createAgainHint + ".")
-		}
-		if !serves && !recoversFound {
+		case lacksService:
 			return refuse("The network has no service yet: wait until it is created.")
-		}
-		if op.OnlyReads() {
+		case op.OnlyReads():
 			return nil // a change of the spec still needs its own operation
 		}
 	}
