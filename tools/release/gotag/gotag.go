@@ -60,27 +60,17 @@ func Make(ctx context.Context, dir string) (Tag, error) {
 		return t, err
 	}
 	defer os.RemoveAll(temp)
-	c := clone{dir: dir, index: filepath.Join(temp, "index")}
-	if c.dir, err = c.git(ctx, nil, "rev-parse", "--show-toplevel"); err != nil {
-		return t, fmt.Errorf("the Go module's tag needs a git clone, not an archive of the source: %w", err)
-	}
-	t.clone = c
-	head, err := c.git(ctx, nil, "rev-parse", "--verify", "HEAD^{commit}")
+	r, err := readHead(ctx, clone{dir: dir, index: filepath.Join(temp, "index")})
 	if err != nil {
 		return t, err
 	}
-	source, err := c.git(ctx, nil, "cat-file", "blob", head+":"+versionFile)
+	t = r.tag
+	tree, err := t.clone.writeTree(ctx, r.commit, r.source, strings.TrimPrefix(t.Name, "v"))
 	if err != nil {
 		return t, err
 	}
-	if t.Name, err = tagName(source); err != nil {
-		return t, err
-	}
-	tree, err := c.writeTree(ctx, head, source, strings.TrimPrefix(t.Name, "v"))
+	t.Commit, err = t.clone.commit(ctx, r.commit, tree, t.Name)
 	if err != nil {
-		return t, err
-	}
-	if t.Commit, err = c.commit(ctx, head, tree, t.Name); err != nil {
 		return t, err
 	}
 	if err := t.writeZip(ctx, io.Discard, anyPath); err != nil {
@@ -92,27 +82,45 @@ func Make(ctx context.Context, dir string) (Tag, error) {
 // Find returns the tag that Make has made for HEAD of the clone in dir. found is false if there is none.
 // The generated files depend on the version and the settings of Go, so making the tag again can give other content.
 func Find(ctx context.Context, dir string) (t Tag, found bool) {
-	root, err := clone{dir: dir}.git(ctx, nil, "rev-parse", "--show-toplevel")
+	r, err := readHead(ctx, clone{dir: dir})
 	if err != nil {
 		return t, false
 	}
-	t.clone = clone{dir: root}
-	source, err := t.clone.git(ctx, nil, "cat-file", "blob", "HEAD:"+versionFile)
-	if err != nil {
-		return t, false
-	}
-	t.Name, err = tagName(source)
-	if err != nil {
-		return t, false
-	}
+	t = r.tag
 	ref := "refs/tags/" + t.Name
-	out, err := t.clone.git(ctx, nil, "rev-parse", ref+"^{commit}", ref+"^", "HEAD")
-	commits := strings.Fields(out)
-	if err != nil || commits[1] != commits[2] {
+	out, err := t.clone.git(ctx, nil, "rev-parse", ref+"^{commit}", ref+"^")
+	commit, parent, _ := strings.Cut(out, "\n")
+	if err != nil || parent != r.commit {
 		return t, false
 	}
-	t.Commit = commits[0]
+	t.Commit = commit
 	return t, true
+}
+
+// release is the commit of a release.
+type release struct {
+	commit string
+	source string // of versionFile
+	tag    Tag    // without its commit
+}
+
+// readHead returns the release that HEAD is. c.dir may be any directory of the clone.
+func readHead(ctx context.Context, c clone) (r release, err error) {
+	c.dir, err = c.git(ctx, nil, "rev-parse", "--show-toplevel")
+	if err != nil {
+		return r, fmt.Errorf("the Go module's tag needs a git clone, not an archive of the source: %w", err)
+	}
+	r.tag.clone = c
+	r.commit, err = c.git(ctx, nil, "rev-parse", "--verify", "HEAD^{commit}")
+	if err != nil {
+		return r, err
+	}
+	r.source, err = c.git(ctx, nil, "cat-file", "blob", r.commit+":"+versionFile)
+	if err != nil {
+		return r, err
+	}
+	r.tag.Name, err = tagName(r.source)
+	return r, err
 }
 
 var versionLine = regexp.MustCompile(`(?m)^const Version = "synod-(.*)"$`)
