@@ -82,6 +82,12 @@ func TestContextsRenewTheirTrustFile(t *testing.T) {
 		t.Error("the user's trust file has changed")
 	}
 
+	// The way back drops what the copy has learnt, so no other failure may suggest it.
+	noKeepers := l.run(command.ExitUnverified, "keeper status --context bank", "(?s).*too few keepers.*")[0]
+	if strings.Contains(noKeepers, "older backup") {
+		t.Errorf("missing keepers are blamed on a backup:\n%s", noKeepers)
+	}
+
 	// The copy demands a history that the backup lacks, until the member has accepted the loss.
 	l.lose("backup", "B")
 	delete(l.env, "SYNOD_SERVICE_CERT")

@@ -101,6 +101,7 @@ func (n *Conn) Dial(ctx context.Context, opts ...client.Option) (context.Context
 		c.Close()
 		return nil, nil, nil, err
 	}
+	n.env.used.reached = true
 	n.startWitness(n.Timeout == 0)
 	return ctx, c, func() {
 		warnOfEnds()
@@ -163,6 +164,7 @@ func (n *Conn) Connect(ctx context.Context, opts ...client.Option) (*client.Serv
 	if err != nil {
 		return nil, err
 	}
+	n.env.used.reached = true
 	n.WarnOfConflict(ctx, service.Client(), n.followed())
 	if n.env.State().HasRecord(service.Client(), n.followed()) {
 		n.startWitness(false)

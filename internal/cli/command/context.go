@@ -16,6 +16,7 @@ type contextUse struct {
 	relied  bool              // see UsesContext
 	trust   bool              // the trust file or certificate is the context's
 	renewed bool              // its renewed copy has taken the place of that trust file
+	reached bool              // the command has verified the service, so a later failure is no fault of that copy
 	network *contexts.Managed // nil unless it applies to the command's server
 	note    string            // explains a failure of the command
 }
@@ -32,7 +33,7 @@ func (e *Env) ContextNetwork() *contexts.Managed { return e.used.network }
 // explainContext follows an error that a context, or its absence, may have caused.
 func (e *Env) explainContext(code int) {
 	switch {
-	case e.used.renewed && code == ExitUnverified:
+	case e.used.renewed && !e.used.reached && code == ExitUnverified:
 		Note(e, "this command has used the context %s (%s), which has renewed its trust file. If members confirm that they have restored an older backup, run: %s",
 			e.used.service.Name, e.used.service.URL, forgetCommand(e.used.service))
 	case e.used.trust && (code == ExitUnverified || code == ExitUnreachable):
