@@ -22,6 +22,9 @@ func TestPrunedFileIsServedAndScrubbed(t *testing.T) {
 		set(cfg, []string{"LedgerChunkRead"}, "network", "rpc_interfaces", "main", "enabled_operator_features")
 	})
 	r := s.primary()
+	// The opening closes a file, and the evidence of its snapshot can come after the first write. This proposal makes
+	// sure that the pruned file has a record before the cut.
+	s.pass(client.Action{Name: "set_recovery_threshold", Args: object{"recovery_threshold": 1}})
 	cut := s.put(r, 1, "goes").SeqNo
 	s.voteForCut(cut)
 	s.awaitErased(r, cut)
@@ -50,6 +53,9 @@ func TestPrunedFileIsServedAndScrubbed(t *testing.T) {
 	// The host leaves out a record. The file still agrees with all its signatures.
 	entries := testkit.Must(ledgertest.Remaining(sound, name))
 	record := slices.IndexFunc(entries, func(e *ledger.Entry) bool { return !e.IsSignature() })
+	if seqno := entries[record].TxID.SeqNo; seqno > cut {
+		t.Fatalf("the first record of %s is %d, want one before the cut", name, seqno)
+	}
 	replace := func(content []byte) {
 		testkit.NoError(t, os.WriteFile(path, content, 0o600)) //nolint:gosec // the test's directory
 		r.Ledger().Suspect(cut)
