@@ -89,6 +89,14 @@ func TestContextsRenewTheirTrustFile(t *testing.T) {
 	}
 
 	// The copy demands a history that the backup lacks, until the member has accepted the loss.
+	l.restoreWithoutContext()
+	l.run(command.ExitUnverified, "user list --context bank", "restored an older backup, run: synod context update bank --policy ")
+	l.run(0, approve+"--next-identity B/cert.pem --no-wait --context bank", approved)
+	wantNoWarning("user list")
+}
+
+// restoreWithoutContext recovers the directory backup as B. No context learns that the members have accepted the loss.
+func (l *lineage) restoreWithoutContext() {
 	l.lose("backup", "B")
 	delete(l.env, "SYNOD_SERVICE_CERT")
 	step := approve + "--next-identity B/cert.pem --no-wait --context none --policy A.json"
@@ -96,9 +104,26 @@ func TestContextsRenewTheirTrustFile(t *testing.T) {
 	l.run(command.ExitUndecided, step+" --as m1", "has voted")
 	l.run(command.ExitUndecided, step+" --as m0", hasSigned)
 	l.run(0, step+" --as m1", approved)
-	l.run(command.ExitUnverified, "user list --context bank", "restored an older backup, run: synod context update bank --policy ")
-	l.run(0, approve+"--next-identity B/cert.pem --no-wait --context bank", approved)
-	wantNoWarning("user list")
+}
+
+// With such a context, trust status connects by the certificate, and the renewed copy refuses the service only afterwards.
+func TestContextWithCertificateNamesTheWayBack(t *testing.T) {
+	l := newLineage(t)
+	l.env["XDG_STATE_HOME"] = testkit.Must(filepath.Abs("state"))
+	l.run(0, "identity get --out saved.pem", "")
+	l.run(0, "context create bank --policy A.json --service-cert saved.pem", "")
+	l.backUp("A", "backup")
+	l.run(0, "member replace "+idOfKey("m2")+" n0_cert.pem --as m0 --as m1", "replaced")
+	l.run(0, "member activate --as n0", "")
+	delete(l.env, "SYNOD_SERVICE_CERT")
+	l.run(0, "user list --context bank", "")
+	l.run(0, "trust status --context bank", "has its present members")
+
+	l.restoreWithoutContext()
+	l.run(0, "identity get --context none --policy A.json --out new.pem", "")
+	l.must(os.Rename("new.pem", "saved.pem"))
+	l.run(command.ExitUnverified, "user list --context bank", "restored an older backup")
+	l.run(command.ExitUnverified, "trust status --context bank", "restored an older backup")
 }
 
 func TestStatusOffersNewRulesOnce(t *testing.T) {

@@ -101,7 +101,7 @@ func (n *Conn) Dial(ctx context.Context, opts ...client.Option) (context.Context
 		c.Close()
 		return nil, nil, nil, err
 	}
-	n.env.used.reached = true
+	n.env.used.reached = n.Policy != "" // trust status dials with only the certificate, and checks the trust file later
 	n.startWitness(n.Timeout == 0)
 	return ctx, c, func() {
 		warnOfEnds()
