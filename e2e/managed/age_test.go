@@ -17,9 +17,6 @@ func TestRoutineJobsReadNoMoreInAnOlderLedger(t *testing.T) {
 	t.Parallel()
 	// The signatures that a proof reads are larger on a busy machine. The ledgers differ by forty times as much.
 	const proofMB = 5
-	// The second power cut can come before the server has removed the disk of the node that the first has ended.
-	// The server then searches the end of that disk too. The ledgers differ by more than twice as much.
-	const secondDiskMB = 64
 	run := harness.Runner{Dir: t.TempDir(), Timeout: 15 * time.Minute}
 	var result struct {
 		Figures []struct {
@@ -33,9 +30,6 @@ func TestRoutineJobsReadNoMoreInAnOlderLedger(t *testing.T) {
 	compared := 0
 	for _, figure := range result.Figures {
 		ratio, isCompared := figure.Values["read_ratio"]
-		if strings.Contains(figure.Of, "power cut to an old entry") {
-			ratio *= 1 - secondDiskMB/figure.Values["read_mb"]
-		}
 		switch {
 		case !isCompared:
 		case strings.Contains(figure.Of, "first backup"):

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
 	"slices"
 	"time"
 
@@ -97,10 +98,26 @@ func (r *routine) settle(ctx context.Context) error {
 	})
 }
 
+// awaitOneDisk waits until the server has removed the disk of the node that an earlier power cut has ended. A start searches
+// the end of each disk, so the bytes of the next start would depend on how quickly the cuts follow each other.
+func (r *routine) awaitOneDisk(ctx context.Context) error {
+	return r.retry(ctx, reconnectPause, func(context.Context) error {
+		disks, err := os.ReadDir(r.data("networks", "age", "nodes"))
+		if err == nil && len(disks) != 1 {
+			err = fmt.Errorf("the network has the disks %v, want one", disks)
+		}
+		return err
+	})
+}
+
 // afterPowerCut returns a step that measures a start, up to the first success of a request.
 func (r *routine) afterPowerCut(name string, try func(context.Context) error) func(context.Context) error {
 	return func(ctx context.Context) error {
-		err := r.powerOff(ctx)
+		err := r.awaitOneDisk(ctx)
+		if err != nil {
+			return err
+		}
+		err = r.powerOff(ctx)
 		if err != nil {
 			return err
 		}
