@@ -118,17 +118,22 @@ func TestRootsOfCCFsLedgerVerify(t *testing.T) {
 	}
 }
 
-// TestRootsOfFurtherLedgersVerify checks further ledgers, such as those of CCF's source tree:
-// SYNOD_LEDGERS holds directories, separated as in PATH.
-func TestRootsOfFurtherLedgersVerify(t *testing.T) {
-	dirs := os.Getenv("SYNOD_LEDGERS")
-	if dirs == "" {
-		t.Skip("SYNOD_LEDGERS is not set")
+// TestRootsOfCCFsOtherLedgersVerify checks the ledgers that nodes of CCF 1 to 7 wrote for CCF's tests.
+func TestRootsOfCCFsOtherLedgersVerify(t *testing.T) {
+	tree := os.Getenv("CCF_TREE")
+	if tree == "" {
+		t.Skip("set CCF_TREE to a checkout of CCF, whose tests/testdata this checks")
 	}
-	for _, dir := range filepath.SplitList(dirs) {
+	dirs, _ := filepath.Glob(filepath.Join(tree, "tests/testdata/*_service/ledger"))
+	if len(dirs) == 0 {
+		t.Fatalf("%s has no ledgers in tests/testdata", tree)
+	}
+	for _, dir := range dirs {
 		t.Run(filepath.Base(filepath.Dir(dir)), func(t *testing.T) {
 			entries, signatures := verifyRoots(t, dir)
-			t.Logf("%d entries, %d signatures", entries, signatures)
+			if signatures == 0 {
+				t.Errorf("got %d entries, and no signature", entries)
+			}
 		})
 	}
 }
