@@ -40,7 +40,8 @@ network is open. The service's certificate, the charter and a trust file are
 written to the same directory. Run the command again to resume after a failure.
 An existing network keeps its tags, and each setting that you do not pass.
 If a recovery waits for votes or shares, the command replaces no file, and tells
-you how to approve the recovery.
+you how to approve the recovery. After a recovery, the command takes the new key
+only if the trust file accepts that key, or if you have already used the key.
 
 With --kind ledger, the member is also the ledger's administrator.
 
@@ -258,6 +259,12 @@ func (u *networkUp) open(ctx context.Context, cl *armclient.Client, net *network
 	checked, err := u.check(ctx, c, net.Properties.AppURI, activate.Own(u.env, member, m.ID()), serviceCert)
 	if err != nil {
 		return err
+	}
+	if u.saved != nil && checked.Saved == nil { // the check has not enforced the saved charter
+		err = u.refuseUnsignedKey(ctx, c, net.Name, serviceCert)
+		if err != nil {
+			return err
+		}
 	}
 	if err := command.Save(u.env.Stderr, serviceCert, []byte(net.Properties.ServiceCertificate)); err != nil {
 		return err

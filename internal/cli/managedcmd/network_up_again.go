@@ -14,6 +14,7 @@ import (
 	"synod/internal/managed/model"
 	"synod/internal/member/records"
 	"synod/internal/store/tables"
+	"synod/internal/trust/evidence"
 )
 
 // This file has what synod network up does if the network exists already.
@@ -59,8 +60,8 @@ func (u *networkUp) recogniseNewKey(ctx context.Context, existing *networkProper
 	if err != nil || saved == nil || !saved.IsOfAnotherKey(certificate) {
 		return
 	}
-	trust, err := command.ReadPolicy(u.env, u.trustFileName())
-	if err != nil || !command.IsTrustFile(trust) {
+	trust := u.earlierTrustFile()
+	if trust == nil {
 		return
 	}
 	c, err := existing.dial()
@@ -76,6 +77,37 @@ func (u *networkUp) recogniseNewKey(ctx context.Context, existing *networkProper
 	if err != nil {
 		command.Warn(u.env, "the network's new key was not saved with its charter: %s", err)
 	}
+}
+
+// earlierTrustFile returns the trust file of an earlier run, or nil if there is none that can be read.
+func (u *networkUp) earlierTrustFile() *evidence.Policy {
+	trust, err := command.ReadPolicy(u.env, u.trustFileName())
+	if err != nil || !command.IsTrustFile(trust) {
+		return nil
+	}
+	return trust
+}
+
+// refuseUnsignedKey is for a service that no charter binds, such as a recovered one. A hostile server can show any
+// recovered service under this name, and its key would replace the saved one. So the earlier trust file must accept a new key.
+//
+// Scripts from before trust files recover without signing the new key. They have used that key by now, so it passes too.
+func (u *networkUp) refuseUnsignedKey(ctx context.Context, c *client.Client, name, serviceCert string) error {
+	saved, err := textfile.Read(serviceCert)
+	if err == nil && sameService(string(saved), string(c.ServiceCertificate())) {
+		return nil
+	}
+	trust := u.earlierTrustFile()
+	if trust == nil || u.env.State().HasSeen(c, nil) {
+		return nil
+	}
+	_, err = records.TrustFile(ctx, c, trust)
+	if err == nil {
+		return nil
+	}
+	err = fmt.Errorf("the server shows a new key for %s, and %s does not accept that key, so the saved certificate stays: %w", name, u.trustFileName(), err)
+	return hint.Add(command.Unverified(err), "if members have recovered the network, ask them to run synod trust sign. "+
+		"If you have checked the new key in another way, save its certificate as "+hint.Quote(serviceCert))
 }
 
 // refuseRecoveringNode asks the node too, because the server shows the new key before it reports the wait.
