@@ -17,6 +17,7 @@ import (
 	"synod/internal/cli/command"
 	"synod/internal/lab/testkit"
 	"synod/internal/managed/armclient"
+	"synod/internal/managed/model"
 )
 
 // The text of a hostile server: as it is, in JSON, and as a command must show it.
@@ -110,7 +111,7 @@ func TestServerCannotAddToTheCommandsOfNetworkUp(t *testing.T) {
 	}}
 	net.Properties.AfterReboot = forged
 	var out strings.Builder
-	testkit.NoError(t, new(networkUp).printResult(&command.Printer{Out: &out}, net, false, "member0", "my cert.pem"))
+	testkit.NoError(t, new(networkUp).printResult(&command.Printer{Out: &out}, net, "member0", "my cert.pem"))
 	got := out.String()
 	if strings.Contains(got, "\x1b") || strings.Contains(got, "\n  export") {
 		t.Errorf("got %+q, want no escape sequence and no line with export", got)
@@ -118,12 +119,22 @@ func TestServerCannotAddToTheCommandsOfNetworkUp(t *testing.T) {
 	if !strings.HasSuffix(got, "curl --cacert 'my cert.pem' 'https://bank#$(id)/node/network'\n") {
 		t.Errorf("got %+q, want a command with its arguments in quotes", got)
 	}
+
+	// The server also says whether the network is a ledger, for which the command prints its own line with export.
+	net.Properties.Kind = model.KindLedger
+	out.Reset()
+	up := &networkUp{saver: command.NewContextSaver(&command.Env{}, &cobra.Command{})}
+	testkit.NoError(t, up.printResult(&command.Printer{Out: &out}, net, "member0", "my cert.pem"))
+	got = out.String()
+	if strings.Count(got, "\n  export") != 1 || !strings.Contains(got, "\n  export SYNOD_URL='https://bank#$(id)' ") {
+		t.Errorf("got %+q, want one line with export, and the address in quotes", got)
+	}
 }
 
 func TestNameOfANetworkCannotPassForACommand(t *testing.T) {
 	for name, want := range map[string]string{"bank-1": "bank-1 is open", "  export forged=1 #": "'  export forged=1 #' is open"} {
 		var out strings.Builder
-		testkit.NoError(t, new(networkUp).printResult(&command.Printer{Out: &out}, &networkResource{Name: name}, false, "member0", "cert.pem"))
+		testkit.NoError(t, new(networkUp).printResult(&command.Printer{Out: &out}, &networkResource{Name: name}, "member0", "cert.pem"))
 		if !strings.HasPrefix(out.String(), want) {
 			t.Errorf("got %q, want %q first", out.String(), want)
 		}

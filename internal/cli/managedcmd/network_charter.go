@@ -58,6 +58,8 @@ func charterOf(body networkResource, o charter.Options) (*charter.Charter, error
 type founder struct {
 	*control
 	policyFile, out string
+	// keepsSettings says that the request leaves a founded network as it is, so its charter lacks the settings that were not passed.
+	keepsSettings bool
 
 	policy  *evidence.Policy  // may be nil
 	charter []byte            // nil if the request has none
@@ -123,7 +125,7 @@ func (f *founder) save(at string, made *networkResource, refused bool) {
 		command.Warn(f.env, "the charter was not saved, so synod member activate needs it in --charter: %s", err)
 		return
 	}
-	if !bytes.Equal(saved.Charter, f.charter) {
+	if !f.keepsSettings && !bytes.Equal(saved.Charter, f.charter) {
 		command.Warn(f.env, "the network was founded by an earlier request of yours, whose charter differs from this one's. It keeps the charter %s", saved.File())
 	}
 	f.saved = saved

@@ -41,7 +41,8 @@ written to the same directory. Run the command again to resume after a failure.
 An existing network keeps its tags, and each setting that you do not pass.
 If a recovery waits for votes or shares, the command replaces no file, and tells
 you how to approve the recovery. After a recovery, the command takes the new key
-only if the trust file accepts that key, or if you have already used the key.
+only if the trust file accepts that key, or if you have voted for the recovery on
+this machine.
 
 With --kind ledger, the member is also the ledger's administrator.
 
@@ -99,8 +100,9 @@ type networkUp struct {
 	saver      *command.ContextSaver
 	path, dir  string
 	passed     func(flag string) bool
-	trustFile  string // "" until it is written
-	onHardware bool   // the check of the charter has proven it
+	trustFile  string            // "" until it is written
+	onHardware bool              // the check of the charter has proven it
+	activated  *activation.Saved // the charter of an earlier run, if the server now shows another key
 }
 
 // upWait bounds the wait for a network to open after its member is active.
@@ -137,23 +139,23 @@ func (u *networkUp) run(ctx context.Context, p *command.Printer, props networkPr
 	}
 	var net networkResource
 	if err := u.create(ctx, cl, u.path, wanted, body, false, &net); err != nil {
-		return err
+		return u.failed(err)
 	}
 	if err := cmp.Or(checkKind(body, net), checkCurve(body, net), checkChoice(body, net)); err != nil {
 		return err
 	}
 	if err := u.open(ctx, cl, &net, member, serviceCert); err != nil {
-		return err
+		return u.failed(err)
 	}
 	err = u.saveContext(ctx, &net.Properties, member, serviceCert)
 	if err != nil {
 		return err
 	}
-	return u.printResult(p, &net, props.Kind == model.KindLedger, member, serviceCert)
+	return u.printResult(p, &net, member, serviceCert)
 }
 
 // printResult says where the open network is, and what to do next.
-func (u *networkUp) printResult(p *command.Printer, net *networkResource, isLedger bool, member, serviceCert string) error {
+func (u *networkUp) printResult(p *command.Printer, net *networkResource, member, serviceCert string) error {
 	result := struct {
 		Name        string `json:"name"`
 		URL         string `json:"url"`
@@ -177,6 +179,7 @@ func (u *networkUp) printResult(p *command.Printer, net *networkResource, isLedg
 		choice += fmt.Sprintf("Until your keeper runs, you must approve the recovery after a reboot. Set the keeper up, and keep it running:\n  %s\n  %s\n", result.KeeperSetup, result.KeeperRun)
 	}
 	next := fmt.Sprintf("To call it:\n  curl --cacert %s %s", hint.Quote(serviceCert), hint.Quote(url+"/node/network"))
+	isLedger := net.Properties.Kind == model.KindLedger
 	if isLedger && u.saver.Wanted() {
 		next = "To append an entry:\n  synod entry append hello"
 	} else if isLedger {
@@ -260,7 +263,9 @@ func (u *networkUp) open(ctx context.Context, cl *armclient.Client, net *network
 	if err != nil {
 		return err
 	}
-	if u.saved != nil && checked.Saved == nil { // the check has not enforced the saved charter
+	isRecovered := checked.Differs(charter.StagePresent, charter.FieldStatement)
+	isCharterUnused := u.saved != nil && checked.Saved == nil
+	if isRecovered || isCharterUnused {
 		err = u.refuseUnsignedKey(ctx, c, net.Name, serviceCert)
 		if err != nil {
 			return err
@@ -288,7 +293,7 @@ func (u *networkUp) open(ctx context.Context, cl *armclient.Client, net *network
 			return err
 		}
 	}
-	if err := u.writeTrustFile(ctx, c, checked.Saved != nil); err != nil { // the network works without one, and nodes of earlier releases cannot give one
+	if err := u.writeTrustFile(ctx, c, checked.Saved != nil && !isRecovered); err != nil { // the network works without one, and nodes of earlier releases cannot give one
 		command.Warn(u.env, "no trust file was written: %s", err)
 	}
 	u.onHardware = checked.Hardware
@@ -302,7 +307,7 @@ func (u *networkUp) open(ctx context.Context, cl *armclient.Client, net *network
 }
 
 // writeTrustFile writes the file with which clients follow the network through recoveries. founded
-// says that this run has compared the service with its saved charter.
+// says that the saved charter has proven the service's key in this run.
 func (u *networkUp) writeTrustFile(ctx context.Context, c *client.Client, founded bool) error {
 	name := u.trustFileName()
 	base := u.policy

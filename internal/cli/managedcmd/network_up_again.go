@@ -2,6 +2,8 @@ package managedcmd
 
 import (
 	"context"
+	"crypto/tls"
+	"errors"
 	"fmt"
 	"net/http"
 	"strings"
@@ -14,7 +16,6 @@ import (
 	"synod/internal/managed/model"
 	"synod/internal/member/records"
 	"synod/internal/store/tables"
-	"synod/internal/trust/evidence"
 )
 
 // This file has what synod network up does if the network exists already.
@@ -34,7 +35,7 @@ func (u *networkUp) requestFor(ctx context.Context, cl *armclient.Client, wanted
 		return wanted, err
 	}
 	waiting := existing.Properties.Waiting
-	if waiting != nil && waiting.For != model.WaitingForSuccessions {
+	if waiting != nil && waiting.For != model.WaitingForSuccessions && !isOpen(ctx, &existing.Properties) {
 		return wanted, u.recoveryError(&existing, member, serviceCert)
 	}
 	wanted.Tags = existing.Tags
@@ -42,6 +43,7 @@ func (u *networkUp) requestFor(ctx context.Context, cl *armclient.Client, wanted
 		return wanted, nil
 	}
 	u.recogniseNewKey(ctx, &existing.Properties)
+	u.keepsSettings = !u.passed("app-type") && !u.passed("policy")
 	if !u.passed("node-count") {
 		wanted.Properties.NodeCount = 0
 	}
@@ -49,6 +51,25 @@ func (u *networkUp) requestFor(ctx context.Context, cl *armclient.Client, wanted
 		wanted.Properties.DeploymentType = nil
 	}
 	return wanted, nil
+}
+
+// isOpen asks the node, because the server still reports the wait for a moment after members have opened the service.
+func isOpen(ctx context.Context, network *networkProperties) bool {
+	c, err := network.dial()
+	if err != nil {
+		return false
+	}
+	defer c.Close()
+	status, err := serviceStatus(ctx, c)
+	return err == nil && status == tables.ServiceOpen
+}
+
+func serviceStatus(ctx context.Context, c *client.Client) (tables.ServiceStatus, error) {
+	var service struct {
+		Status tables.ServiceStatus `json:"service_status"`
+	}
+	_, err := c.Get(ctx, "/node/network", &service)
+	return service.Status, err
 }
 
 // recogniseNewKey is for a network that has been recovered since the last run. With its new key, the network would
@@ -60,16 +81,13 @@ func (u *networkUp) recogniseNewKey(ctx context.Context, existing *networkProper
 	if err != nil || saved == nil || !saved.IsOfAnotherKey(certificate) {
 		return
 	}
-	trust := u.earlierTrustFile()
-	if trust == nil {
-		return
-	}
+	u.activated = saved
 	c, err := existing.dial()
 	if err != nil {
 		return
 	}
 	defer c.Close()
-	_, err = records.TrustFile(ctx, c, trust)
+	err = u.askTrustFile(ctx, c)
 	if err != nil {
 		return
 	}
@@ -79,29 +97,34 @@ func (u *networkUp) recogniseNewKey(ctx context.Context, existing *networkProper
 	}
 }
 
-// earlierTrustFile returns the trust file of an earlier run, or nil if there is none that can be read.
-func (u *networkUp) earlierTrustFile() *evidence.Policy {
-	trust, err := command.ReadPolicy(u.env, u.trustFileName())
-	if err != nil || !command.IsTrustFile(trust) {
-		return nil
+// failed ends a run that has not opened the network.
+//
+// The run may have saved a charter for a new key. The charter in which the member has activated comes back, or the
+// next run would take the network for a new one, even if the trust file accepts the key by then.
+func (u *networkUp) failed(err error) error {
+	if u.activated != nil {
+		err = errors.Join(err, u.activated.Restore())
 	}
-	return trust
+	if errors.As(err, new(*tls.CertificateVerificationError)) {
+		return hint.Add(err, "the node has another key than the server has shown, as when a recovery has just begun: see synod network health "+hint.Quote(u.dir))
+	}
+	return err
 }
 
-// refuseUnsignedKey is for a service that no charter binds, such as a recovered one. A hostile server can show any
+// refuseUnsignedKey is for a service whose key no charter proves, such as a recovered one. A hostile server can show any
 // recovered service under this name, and its key would replace the saved one. So the earlier trust file must accept a new key.
 //
-// Scripts from before trust files recover without signing the new key. They have used that key by now, so it passes too.
+// Scripts from before trust files recover without signing the new key. If the member has voted for such a recovery on
+// this machine, the key passes too.
 func (u *networkUp) refuseUnsignedKey(ctx context.Context, c *client.Client, name, serviceCert string) error {
 	saved, err := textfile.Read(serviceCert)
 	if err == nil && sameService(string(saved), string(c.ServiceCertificate())) {
 		return nil
 	}
-	trust := u.earlierTrustFile()
-	if trust == nil || u.env.State().HasSeen(c, nil) {
+	if !fileExists(u.trustFileName()) || u.env.State().HasActed(c) {
 		return nil
 	}
-	_, err = records.TrustFile(ctx, c, trust)
+	err = u.askTrustFile(ctx, c)
 	if err == nil {
 		return nil
 	}
@@ -110,20 +133,30 @@ func (u *networkUp) refuseUnsignedKey(ctx context.Context, c *client.Client, nam
 		"If you have checked the new key in another way, save its certificate as "+hint.Quote(serviceCert))
 }
 
+// askTrustFile returns an error unless the trust file of an earlier run accepts the client's service.
+func (u *networkUp) askTrustFile(ctx context.Context, c *client.Client) error {
+	trust, err := command.ReadPolicy(u.env, u.trustFileName())
+	if err != nil {
+		return err
+	}
+	if !command.IsTrustFile(trust) {
+		return errors.New("the file names no members")
+	}
+	_, err = records.TrustFile(ctx, c, trust)
+	return err
+}
+
 // refuseRecoveringNode asks the node too, because the server shows the new key before it reports the wait.
 func (u *networkUp) refuseRecoveringNode(ctx context.Context, c *client.Client, net *networkResource, member, serviceCert string) error {
 	saved, err := textfile.Read(serviceCert)
 	if err == nil && sameService(string(saved), string(net.Properties.ServiceCertificate)) {
 		return nil // as in a sealed resume
 	}
-	var service struct {
-		Status tables.ServiceStatus `json:"service_status"`
-	}
-	_, err = c.Get(ctx, "/node/network", &service)
+	status, err := serviceStatus(ctx, c)
 	if err != nil {
 		return err
 	}
-	if service.Status == tables.ServiceRecovering || service.Status == tables.ServiceWaitingForRecoveryShares {
+	if status == tables.ServiceRecovering || status == tables.ServiceWaitingForRecoveryShares {
 		return u.recoveryError(net, member, serviceCert)
 	}
 	return nil

@@ -131,6 +131,15 @@ func (s Store) Remove(network string) error {
 // Write stores the changed fields.
 func (s *Saved) Write() error { return wholefile.WriteJSON(filepath.Join(s.dir, networkFile), s) }
 
+// Restore stores a loaded charter again, after Save may have replaced it. The members who have passed it come last, as in Save.
+func (s *Saved) Restore() error {
+	err := wholefile.Write(s.File(), s.Charter, 0o644)
+	if err != nil {
+		return err
+	}
+	return s.Write()
+}
+
 // IsOfAnotherKey reports whether a founder has activated in the network, and its service then had another key than certificate.
 func (s *Saved) IsOfAnotherKey(certificate string) bool {
 	return len(s.Activated) > 0 && !slices.Contains(s.ServiceKeys, keyOf(certificate))
