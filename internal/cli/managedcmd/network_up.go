@@ -281,7 +281,6 @@ func (u *networkUp) open(ctx context.Context, cl *armclient.Client, net *network
 	if err := c.WaitCommitted(ctx, tx); err != nil {
 		return err
 	}
-	activate.Finish(ctx, u.env, c, checked)
 	ctx, cancel := context.WithTimeout(ctx, upWait)
 	defer cancel()
 	for net.Properties.condition(model.ConditionAvailable).Status != "True" {
@@ -293,9 +292,15 @@ func (u *networkUp) open(ctx context.Context, cl *armclient.Client, net *network
 			return err
 		}
 	}
-	if err := u.writeTrustFile(ctx, c, checked.Saved != nil && !isRecovered); err != nil { // the network works without one, and nodes of earlier releases cannot give one
+	err = u.writeTrustFile(ctx, c, checked.Saved != nil && !isRecovered)
+	if err != nil && ctx.Err() != nil {
+		return err
+	}
+	if err != nil { // the network works without one, and nodes of earlier releases cannot give one
 		command.Warn(u.env, "no trust file was written: %s", err)
 	}
+	// Once the activation is noted, no later run replaces the trust file of a deleted network. So this comes after that file.
+	activate.Finish(ctx, u.env, c, checked)
 	u.onHardware = checked.Hardware
 	if err := u.settleChoice(ctx, c, &net.Properties); err != nil {
 		return err
