@@ -48,13 +48,22 @@ func (n *pipeNode) Close() error {
 
 func (n *pipeNode) Addr() net.Addr { return &net.TCPAddr{} }
 
+// workFor delays a handler. A handler that returned when the client hangs up would send status 200,
+// and net/http accepts a response that arrives while it closes the connection. So workFor aborts the handler.
+func workFor(r *http.Request, d time.Duration) {
+	err := ctxtime.Sleep(r.Context(), d)
+	if err != nil {
+		panic(http.ErrAbortHandler)
+	}
+}
+
 func newPipeNode(s *service, protocol string) *pipeNode {
 	n := &pipeNode{conns: make(chan net.Conn), reportTime: reportTime}
 	server := &http.Server{ErrorLog: log.New(io.Discard, "", 0), ReadHeaderTimeout: time.Hour}
 	server.Handler = http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.Path != "/node/root" {
 			n.reports.Add(1)
-			_ = ctxtime.Sleep(r.Context(), n.reportTime)
+			workFor(r, n.reportTime)
 			return
 		}
 		n.asked.Add(1)
@@ -93,7 +102,7 @@ func dialPipes(s *service, route func(int) *pipeNode, opts ...Option) *Client {
 func TestAnAttemptLastsWhileItsNodePassesProbes(t *testing.T) {
 	tier.Check(t)
 	slow := func(d time.Duration) http.HandlerFunc {
-		return func(_ http.ResponseWriter, r *http.Request) { _ = ctxtime.Sleep(r.Context(), d) }
+		return func(_ http.ResponseWriter, r *http.Request) { workFor(r, d) }
 	}
 	for name, x := range map[string]struct {
 		probe    http.HandlerFunc
@@ -132,7 +141,7 @@ func TestAnAttemptLastsWhileItsNodePassesProbes(t *testing.T) {
 					if x.freezes != 0 {
 						n.probe = func(w http.ResponseWriter, r *http.Request) {
 							if time.Since(began) > x.freezes {
-								<-r.Context().Done()
+								workFor(r, time.Hour)
 							}
 						}
 					}

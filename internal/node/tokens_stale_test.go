@@ -28,6 +28,7 @@ func TestTokenKeysNeedTheCurrentCABundle(t *testing.T) {
 		case <-resume:
 			p.Config.Handler.ServeHTTP(w, r)
 		case <-r.Context().Done():
+			panic(http.ErrAbortHandler)
 		}
 	}))
 	t.Cleanup(slow.Close)

@@ -87,6 +87,9 @@ func TestAnAddressThatHangsHidesNoOffer(t *testing.T) {
 	t.Parallel()
 	o := newOutage(t)
 	o.state.Seats = []seats.Seat{o.other}
-	hanging := serve(t, fakeledger.NewIdentity(nil), func(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() })
+	hanging := serve(t, fakeledger.NewIdentity(nil), func(_ http.ResponseWriter, r *http.Request) {
+		<-r.Context().Done()
+		panic(http.ErrAbortHandler)
+	})
 	o.wantGivenUp(t, hanging, o.offer)
 }

@@ -21,7 +21,7 @@ func TestJobsAreAnonymousAndStopUnlessTheNetworkIsMeantToServe(t *testing.T) {
 		if strings.HasPrefix(r.URL.Path, "/app/") {
 			called <- r
 			<-r.Context().Done()
-			return
+			panic(http.ErrAbortHandler)
 		}
 		const mark = `{"openapi": {"x-synod-jobs": true}}`
 		_, _ = io.WriteString(w, `{"endpoints": {"/synod/jobs": {"GET": `+mark+`}, "/synod/jobs/{name}": {"POST": `+mark+`}}}`)
