@@ -42,6 +42,9 @@ func (s apart) read(r reader, meanwhile func()) {
 	vars["XDG_STATE_HOME"], vars["SYNOD_SERVICE_CERT"] = home, ""
 	memory := testkit.Must(filepath.Glob(home + "/synod/seen/*.json"))[0]
 	before := testkit.Must(os.ReadFile(memory))
+	// An earlier command may have left this file, so only a change shows that this command has saved something.
+	shown := filepath.Join(home, "synod/shown", filepath.Base(memory))
+	shownBefore, _ := os.ReadFile(shown)
 
 	ctx, interrupt := context.WithCancel(trust.WithRoots(s.t.Context(), s.root))
 	defer interrupt()
@@ -51,7 +54,8 @@ func (s apart) read(r reader, meanwhile func()) {
 			meanwhile = nil
 			once()
 		}
-		if r.isCutOff && len(testkit.Must(filepath.Glob(home+"/synod/shown/*.json"))) > 0 {
+		shownNow, _ := os.ReadFile(shown)
+		if r.isCutOff && len(shownNow) > 0 && !bytes.Equal(shownBefore, shownNow) {
 			s.stop()
 		}
 	}})
