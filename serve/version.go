@@ -9,7 +9,7 @@ import (
 
 // Version is the version that a node reports in /node/version and --version. Nothing
 // else names the release: tools/release reads it here.
-const Version = "synod-0.6.0"
+const Version = "synod-0.7.0"
 
 // source is the commit's hash and its time in seconds since 1970. Git fills it in when it
 // makes an archive (.gitattributes: export-subst), and so does tools/release.
