@@ -1,0 +1,57 @@
+// Package oldest decides whether a running program of Synod is too old to work with this release.
+//
+// Programs upgrade one release at a time, so a release works with the programs of the last release,
+// and of no earlier one. A program reports its own version. So the check protects an honest user
+// from a skipped release, and no safety rule may rest on it.
+//
+// The package starts no goroutine and is safe for concurrent use.
+package oldest
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+)
+
+// Release is the oldest release whose running programs this release works with.
+const Release = "0.6.0"
+
+// Advice says what to do about a service whose nodes are too old.
+const Advice = "upgrade the service to " + Release + " first, with the programs and the manual of " + Release +
+	". Or stop all its nodes, and recover the service from their files with this release (docs/operate/upgrade.md)"
+
+// Error is the refusal of a program that is too old.
+type Error struct {
+	// Program names the program for the reader, such as "the node at https://…".
+	Program string
+	// Version is the version that the program has reported.
+	Version string
+}
+
+func (e *Error) Error() string {
+	return fmt.Sprintf("%s runs %q, and this release works only with Synod %s or newer", e.Program, e.Version, Release)
+}
+
+// Hint says what to do.
+func (e *Error) Hint() string { return Advice }
+
+// Check returns an *Error if version, such as "synod-0.5.0", names a release of Synod before Release.
+// Any other version passes, because CCF's nodes have their own.
+func Check(program, version string) error {
+	number, ofSynod := strings.CutPrefix(version, "synod-")
+	reported := parse(number)
+	if !ofSynod || reported == nil || slices.Compare(reported, parse(Release)) >= 0 {
+		return nil
+	}
+	return &Error{Program: program, Version: version}
+}
+
+// parse returns the three numbers with which a version begins, or nil.
+func parse(version string) []int {
+	numbers := make([]int, 3)
+	_, err := fmt.Sscanf(version, "%d.%d.%d", &numbers[0], &numbers[1], &numbers[2])
+	if err != nil {
+		return nil
+	}
+	return numbers
+}
