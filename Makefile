@@ -59,7 +59,7 @@ RACE           = -race $(UNWATCHED:%='-gcflags=%=-dwarf=false -race=false')
 # an object for the one that was at its address before, and reports a false race.
 RACE_ENV       = CGO_ENABLED=1 GOEXPERIMENT=nosizespecializedmalloc
 # make check also tests these packages under the race detector.
-WATCHED        = ./internal/consensus/... $(addprefix ./internal/store/,ledger kv keyindex tree) \
+WATCHED        = ./internal/consensus/... $(addprefix ./internal/store/,ledger kv tree) \
                  $(addprefix ./internal/node/,custody filesync frontend historical httpd) ./internal/script/jobs ./internal/script/bundle ./jsapp
 # In CI, these modules are one workspace. Otherwise Synod would be compiled once more as their dependency,
 # and the linters would analyse the same libraries for each. The file has its own directory, because Go

@@ -18,7 +18,11 @@ func TestPanicFailsOnlyItsRequest(t *testing.T) {
 	a := app.New("careless")
 	number := func(b []byte) uint64 { return binary.BigEndian.Uint64(b) } // panics if they are fewer
 	told := make(chan uint64, 8)
-	a.IndexBy("numbers", "records", func(w app.Write) [][]byte { told <- number(w.Value); return nil })
+	a.Post("/install", func(c *app.Context) error {
+		return c.Node().InstallIndex(app.Index{Name: "numbers", Map: "records", Apply: func(_ synod.TxID, writes []app.Write) {
+			told <- number(writes[0].Value)
+		}})
+	}).ReadOnly()
 	a.Post("/put", func(c *app.Context) error {
 		c.Tx().Put("records", []byte("k"), c.Request.Body)
 		return nil
@@ -49,6 +53,7 @@ func TestPanicFailsOnlyItsRequest(t *testing.T) {
 	c := s.Anybody()
 	bad, good := "x", "\x00\x00\x00\x00\x00\x00\x00\x07"
 
+	c.Post("/install", "").Expect(204)
 	c.Post("/put", bad).Expect(204).Committed()
 	c.Post("/handler", bad).ExpectError(500, synod.CodeInternalError)
 	c.Get("/visit").ExpectError(500, synod.CodeInternalError)
@@ -67,7 +72,7 @@ func TestPanicFailsOnlyItsRequest(t *testing.T) {
 
 func TestFindNamesTheTransactionThatPanicked(t *testing.T) {
 	a := app.New("careless")
-	ix := a.IndexBy("second bytes", "records", func(w app.Write) [][]byte { return [][]byte{{w.Value[1]}} })
+	ix := a.IndexBy("second bytes", "records", func(w app.Write) [][]byte { return [][]byte{{w.Value[1]}} }).Version("1")
 	a.Post("/put", func(c *app.Context) error {
 		c.Tx().Put("records", []byte("k"), c.Request.Body)
 		return nil

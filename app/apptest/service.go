@@ -98,7 +98,7 @@ func (s *Service) start(a *app.App, o *setup) error {
 	})
 	s.host = &host.Host{
 		Replica: s.replica, Store: s.store, Secrets: chain, Past: past,
-		Issuer: o.issuer, Subject: o.subject, NodeID: signer.NodeID, IndexDir: s.t.TempDir(), IndexMemory: sizes.Signatures, Logger: log,
+		Issuer: o.issuer, Subject: o.subject, NodeID: signer.NodeID, IndexMemory: sizes.Signatures, Logger: log,
 	}
 	s.t.Cleanup(s.host.Close)
 	s.front, err = frontend.New(frontend.Config{

@@ -1,38 +1,41 @@
 package ledgerapp
 
 import (
+	"context"
 	"math/rand/v2"
 	"slices"
 	"testing"
 
 	"synod"
 	"synod/app"
+	"synod/internal/base/keysearch"
 	"synod/internal/lab/testkit"
 )
 
 // sortedList is an index with one key.
 type sortedList struct {
-	app.KeyStore
+	keysearch.Searcher
 	seqnos []synod.SeqNo
 }
 
-func (l sortedList) Err() error { return nil }
-
-func (l sortedList) Find(_ []byte, from, to synod.SeqNo, limit int) ([]synod.SeqNo, error) {
-	first, _ := slices.BinarySearch(l.seqnos, from)
-	end, _ := slices.BinarySearch(l.seqnos, to+1)
-	return slices.Clone(l.seqnos[first:max(first, min(end, first+limit))]), nil
+func (l sortedList) Search(_ context.Context, q keysearch.Query) ([]synod.SeqNo, error) {
+	if q.Panicked {
+		return nil, nil
+	}
+	first, _ := slices.BinarySearch(l.seqnos, q.From)
+	end, _ := slices.BinarySearch(l.seqnos, q.To+1)
+	found := l.seqnos[first:max(first, end)]
+	count := min(len(found), q.Limit)
+	if q.Last {
+		return slices.Clone(found[len(found)-count:]), nil
+	}
+	return slices.Clone(found[:count]), nil
 }
-
-type indexedNode struct{ app.Node }
-
-func (indexedNode) Indexed(string) (synod.SeqNo, error) { return 1 << 40, nil }
 
 func TestSearchOfLongListsEqualsTheirIntersection(t *testing.T) {
 	const length = 4 * searchStep * searchRoundsMax
 	random := rand.New(rand.NewPCG(5, 6)) //nolint:gosec // a seeded test
 	c := app.NewContext(t.Context(), nil, nil, nil, nil)
-	c.Attach(indexedNode{})
 	rare := func() bool { return random.IntN(50_000) == 0 }
 	for name, test := range map[string]struct {
 		has       func(n synod.SeqNo) (a, b bool)

@@ -9,7 +9,6 @@ import (
 	"testing"
 
 	"synod"
-	"synod/app"
 	"synod/internal/ledgerapp/wire"
 )
 
@@ -83,7 +82,7 @@ func TestIndexesKeepTheirVersion(t *testing.T) {
 	}
 	var got []string
 	for _, ix := range New().Indexes() {
-		keys := ix.Keys(app.Write{Key: onlyKey, Value: samples[ix.Map]})
+		keys := ix.Keys(onlyKey, samples[ix.Map], false)
 		digest := sha256.Sum256(fmt.Appendf(nil, "%q", keys))
 		got = append(got, fmt.Sprintf("%s %s: %d keys, %x", ix.Name, ix.Version, len(keys), digest[:6]))
 	}

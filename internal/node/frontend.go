@@ -191,7 +191,7 @@ func (n *Node) newHost() *host.Host {
 	start := &n.cfg.Command.Start // of a node that joins, the service says
 	return &host.Host{
 		Replica: n.replica, Store: n.store, Tree: n.tree, Secrets: n.gate.LedgerSecrets(), Past: n.history,
-		Issuer: start.COSEIssuer, Subject: start.COSESubject, NodeID: n.id.Node, Pauses: n.pauses, Logger: n.log.Logger,
-		IndexDir: n.cfg.Ledger.Directory, IndexMemory: n.memory.Signatures, LeafLength: n.opts.LeafLength,
+		Issuer: start.COSEIssuer, Subject: start.COSESubject, NodeID: n.id.Node, Logger: n.log.Logger,
+		IndexMemory: n.memory.Signatures, LeafLength: n.opts.LeafLength,
 	}
 }

@@ -35,7 +35,6 @@ import (
 func pastApp() *app.App {
 	a := app.New("past")
 	keys := a.IndexKeys("rows")
-	unversioned := a.IndexBy("unversioned", "rows", func(w app.Write) [][]byte { return [][]byte{w.Key} })
 	keyOf := func(c *app.Context) []byte {
 		key, _ := c.Query("key")
 		return []byte(key)
@@ -56,15 +55,13 @@ func pastApp() *app.App {
 	})
 	a.Get("/written", app.HistoricalQuery(func(c *app.Context, s *app.State) error { return c.JSON(s.Len("rows")) })).Historical()
 	a.Get("/feed", app.ChangeFeed(app.Feed{Maps: []string{"rows"}})).Historical()
-	for path, ix := range map[string]*app.KeyIndex{"/find": keys, "/unversioned": unversioned} {
-		a.Get(path, func(c *app.Context) error {
-			found, err := ix.Find(c, keyOf(c), numberOf(c, "from"), c.Node().Committed().SeqNo, 0)
-			if err != nil {
-				return err
-			}
-			return c.JSON(len(found))
-		}).Historical()
-	}
+	a.Get("/find", func(c *app.Context) error {
+		found, err := keys.Find(c, keyOf(c), numberOf(c, "from"), c.Node().Committed().SeqNo, 0)
+		if err != nil {
+			return err
+		}
+		return c.JSON(len(found))
+	}).Historical()
 	a.Get("/at", func(c *app.Context) error {
 		err := c.Node().History().At(numberOf(c, "seqno"), []string{"rows"}, func(r app.Reader) error {
 			value, _ := r.Get("rows", keyOf(c))
@@ -311,11 +308,9 @@ func TestPastOfAnApplicationEndsAtTheHorizon(t *testing.T) {
 				s.wantGone(horizon, "/app/feed?since="+secret.String())
 				s.wantGone(horizon, fmt.Sprint("/app/at?key=deleted-key&seqno=", secret.SeqNo))
 				s.wantGone(horizon, fmt.Sprint("/app/at?key=live&seqno=", young.SeqNo)) // before the snapshot
-				for _, path := range []string{"/app/find", "/app/unversioned"} {
-					s.wantGone(horizon, path+"?key=busy&from=2")
-					s.wantBody(path+"?key=busy", "40")
-					s.wantBody(path+"?key=deleted-key", "0")
-				}
+				s.wantGone(horizon, "/app/find?key=busy&from=2")
+				s.wantBody("/app/find?key=busy", "40")
+				s.wantBody("/app/find?key=deleted-key", "0")
 				s.wantBody("/app/written", "0", app.TransactionHeader, vote.String())
 				s.wantBody("/app/written", "1", app.TransactionHeader, young.String())
 				s.wantBody(fmt.Sprint("/app/at?key=late&seqno=", late.SeqNo), "late-value")

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"log/slog"
 	"net/url"
 	"os"
 	"path/filepath"
@@ -23,6 +24,7 @@ import (
 	"synod/internal/ledgerapp/entries"
 	"synod/internal/ledgerapp/wire"
 	"synod/internal/member/ask"
+	"synod/internal/node"
 	"synod/internal/node/nodewire"
 	"synod/internal/store/founding"
 	"synod/internal/store/kv"
@@ -33,17 +35,23 @@ import (
 	"synod/internal/verify/ledgercheck"
 )
 
-// indexedApp has a private map with an index of its values, and counts the writes that the index reads.
-func indexedApp(version string, extracted *atomic.Int64) *app.App {
+// recordsApp has a private map, and no index.
+func recordsApp() *app.App {
 	a := app.New("indexed")
-	ix := a.IndexBy("values", "records", func(w app.Write) [][]byte {
-		extracted.Add(1)
-		return [][]byte{w.Value}
-	}).Version(version)
 	a.Post("/put", func(c *app.Context) error {
 		c.Tx().Put("records", []byte("k"), c.Request.Body)
 		return nil
 	})
+	return a
+}
+
+// indexedApp adds an index of the map's values, and counts the writes that the index reads.
+func indexedApp(version string, extracted *atomic.Int64) *app.App {
+	a := recordsApp()
+	ix := a.IndexBy("values", "records", func(w app.Write) [][]byte {
+		extracted.Add(1)
+		return [][]byte{w.Value}
+	}).Version(version)
 	a.Get("/find", func(c *app.Context) error {
 		value, _ := c.Query("value")
 		found, err := ix.FindLast(c, []byte(value), 1, c.Node().Committed().SeqNo, 1)
@@ -96,6 +104,24 @@ func (s *service) recorded(indexes int) {
 	s.allCommitted()
 }
 
+func TestNodeDoesNotStartWithAnIndexWithoutAVersion(t *testing.T) {
+	t.Parallel()
+	s := newService(t)
+	dir := s.path("node0")
+	options := s.nodeOptions(indexedApp("", nil), dir, s.configuration("node0", s.startCommand()), slog.New(slog.DiscardHandler))
+	files := filepath.Join(dir, "*")
+	before := testkit.Must(filepath.Glob(files))
+	_, err := node.Start(options)
+	const want = `index "values" has no version: add .Version("1") to its call of IndexBy`
+	if err == nil || !strings.Contains(err.Error(), want) {
+		t.Errorf("got %v, want %q", err, want)
+	}
+	after := testkit.Must(filepath.Glob(files))
+	if !slices.Equal(after, before) {
+		t.Errorf("got the files %v, want only %v", after, before)
+	}
+}
+
 func TestIndexIsBuiltOnce(t *testing.T) {
 	tier.Check(t)
 	t.Parallel()
@@ -144,13 +170,13 @@ func TestIndexIsBuiltOnce(t *testing.T) {
 	}
 }
 
-// A ledger without segments of this version is like one of an earlier release.
+// The ledger has no segments of the index, like one that 0.5.0 has written, or 0.6.0 with an index without a version.
 func TestNewVersionOfAnIndexIsRecordedInTheBackground(t *testing.T) {
 	tier.Check(t)
 	t.Parallel()
 	var extracted atomic.Int64
 	s := newService(t)
-	s.app, s.leafLength = indexedApp("", &extracted), 16
+	s.app, s.leafLength = recordsApp(), 16
 	s.launch(s.startCommand(), s.directories())
 	s.open()
 	old := s.putValues("old", 300)

@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"time"
 
+	"synod/internal/base/keysearch"
 	"synod/internal/crypto/identity"
 	"synod/internal/node/config"
 	"synod/internal/node/core"
@@ -25,6 +26,11 @@ import (
 // start does everything before the node serves requests. CCF's test infrastructure expects
 // this order of files: PID file, address files, attestation files, certificates.
 func (n *Node) start() error {
+	// The indexes are installed only after the node has founded, recovered or joined a service.
+	err := keysearch.CheckVersions(n.opts.App.Indexes())
+	if err != nil {
+		return err
+	}
 	in, err := n.checkStart()
 	if err != nil {
 		return err

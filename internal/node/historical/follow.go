@@ -25,8 +25,6 @@ type Follower struct {
 	mapName string
 	apply   func(synod.TxID, kv.MapWrites)
 	unhook  func()
-	// skipsGone is set if nothing up to the horizon is needed.
-	skipsGone bool
 
 	mu     sync.Mutex
 	live   bool        // guarded by mu; gets writes from commits, not from the ledger
@@ -44,15 +42,7 @@ type Follower struct {
 // Follow starts a Follower of a map. apply receives the writes. It runs on the goroutine that
 // reads the ledger, and later on the one that commits.
 func (h *History) Follow(mapName string, apply func(synod.TxID, kv.MapWrites)) *Follower {
-	return h.startFollower(&Follower{h: h, mapName: mapName, apply: apply})
-}
-
-// FollowAboveHorizon is Follow for an index that nobody searches up to the horizon. It can leave out those writes.
-func (h *History) FollowAboveHorizon(mapName string, apply func(synod.TxID, kv.MapWrites)) *Follower {
-	return h.startFollower(&Follower{h: h, mapName: mapName, apply: apply, skipsGone: true})
-}
-
-func (h *History) startFollower(f *Follower) *Follower {
+	f := &Follower{h: h, mapName: mapName, apply: apply}
 	h.mu.Lock()
 	h.all = append(h.all, f)
 	h.mu.Unlock()

@@ -36,7 +36,7 @@ func (f *Follower) cross(tx *kv.Tx, horizon, scanned synod.SeqNo) {
 	defer f.mu.Unlock()
 	has := max(f.told, scanned)
 	switch {
-	case has >= horizon || f.ended || f.skipsGone:
+	case has >= horizon || f.ended:
 	case has == 0:
 		f.keys = map[string]struct{}{}
 		f.applyRows(tx, 0, horizon)
@@ -89,9 +89,6 @@ func (f *Follower) give(id synod.TxID, w kv.MapWrites) {
 
 // noteKeys records the rows of a follower that has all committed writes. The caller holds mu.
 func (f *Follower) noteKeys() {
-	if f.skipsGone {
-		return
-	}
 	tx := f.h.cfg.Store.BeginCompacted()
 	defer tx.Release()
 	f.keys = map[string]struct{}{}

@@ -3,9 +3,8 @@
 //
 // It has no endpoints. Proofs and indexes cover committed transactions only.
 //
-// Indexes run on the goroutine that commits. Key indexes with a version are recorded in the ledger, by package
-// indexing, and so is the list of the transactions of governance. A key index without a version is built after each
-// start, in files of package keyindex. Each of these has a goroutine.
+// An [app.Index] runs on the goroutine that commits. Key indexes are recorded in the ledger, by package indexing,
+// and so is the list of the transactions of governance. The key indexes share one goroutine, and the list has another.
 //
-// Reading order: host.go, proof.go, index.go, keysearch.go, governance.go, recorded.go, keyfeed.go.
+// Reading order: host.go, proof.go, index.go, keysearch.go, governance.go, recorded.go.
 package host

@@ -6,12 +6,10 @@ import (
 
 	"synod"
 	"synod/app"
-	"synod/internal/base/shortage"
 	"synod/internal/consensus"
 	"synod/internal/crypto/cose"
 	"synod/internal/node/historical"
 	"synod/internal/store/kv"
-	"synod/internal/store/ledger"
 	"synod/internal/store/secrets"
 	"synod/internal/store/tables"
 	"synod/internal/store/tree"
@@ -33,11 +31,6 @@ type Host struct {
 	// IndexMemory is for the key indexes, in bytes. LeafLength is only for tests; see indexing.Config.
 	IndexMemory int64
 	LeafLength  synod.SeqNo
-	// IndexDir is where key indexes without a version make their files, on IndexFS. nil is the real disk.
-	IndexDir string
-	IndexFS  ledger.FS
-	// Pauses lists the indexes that wait for a shortage to end. It may be nil.
-	Pauses *shortage.Pauses
 	// Logger reports indexes that panic or fail. nil discards the reports.
 	Logger *slog.Logger
 

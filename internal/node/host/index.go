@@ -1,7 +1,6 @@
 package host
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"log/slog"
@@ -10,9 +9,8 @@ import (
 
 	"synod"
 	"synod/app"
-	"synod/internal/store/keyindex"
+	"synod/internal/base/keysearch"
 	"synod/internal/store/kv"
-	"synod/internal/store/ledger"
 	"synod/internal/store/tables"
 )
 
@@ -24,30 +22,27 @@ const indexesMax = 64
 type index struct {
 	stop func()
 	upTo func() (synod.SeqNo, error)
-	keys *keyindex.Index // nil unless the node has the content in files
 }
 
-// InstallIndexes installs the indexes that an application has declared.
+// InstallIndexes installs the key indexes that an application has declared.
 func (h *Host) InstallIndexes(a *app.App) error {
+	declared := a.Indexes()
+	err := keysearch.CheckVersions(declared)
+	if err != nil {
+		return err
+	}
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	var recorded []app.Index
-	for _, ix := range a.Indexes() {
-		err := h.admit(ix)
+	for _, ix := range declared {
+		err := h.admit(ix.Name, ix.Map)
 		if err != nil {
 			return err
 		}
-		// A function without a version may rely on getting each write once, and in order.
-		if ix.Version == "" {
-			h.indexes[ix.Name] = h.follow(ix)
-			continue
-		}
-		recorded = append(recorded, ix)
 		h.indexes[ix.Name] = index{stop: func() {}} // holds the name
 	}
-	for i, search := range h.searchKeys(recorded) {
-		h.indexes[recorded[i].Name] = index{stop: func() { search.uninstalled.Store(true) }, upTo: search.index.Ready}
-		recorded[i].AttachSearch(search)
+	for i, search := range h.searchKeys(declared) {
+		h.indexes[declared[i].Name] = index{stop: func() { search.uninstalled.Store(true) }, upTo: search.index.Ready}
+		declared[i].Attach(search)
 	}
 	return nil
 }
@@ -56,7 +51,7 @@ func (h *Host) InstallIndexes(a *app.App) error {
 func (h *Host) InstallIndex(ix app.Index) error {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	err := h.admit(ix)
+	err := h.admit(ix.Name, ix.Map)
 	if err == nil {
 		h.indexes[ix.Name] = h.follow(ix)
 	}
@@ -64,12 +59,12 @@ func (h *Host) InstallIndex(ix app.Index) error {
 }
 
 // admit returns an error if an index cannot be installed. The caller holds mu.
-func (h *Host) admit(ix app.Index) error {
-	if tables.IsOnlyForNodes(ix.Map) {
-		return fmt.Errorf("index %q: only the node reads the map %s", ix.Name, ix.Map)
+func (h *Host) admit(name, mapName string) error {
+	if tables.IsOnlyForNodes(mapName) {
+		return fmt.Errorf("index %q: only the node reads the map %s", name, mapName)
 	}
-	if _, there := h.indexes[ix.Name]; there {
-		return fmt.Errorf("index %q is installed already", ix.Name)
+	if _, there := h.indexes[name]; there {
+		return fmt.Errorf("index %q is installed already", name)
 	}
 	if len(h.indexes) == indexesMax {
 		return fmt.Errorf("%d indexes are installed: uninstall one first", indexesMax)
@@ -82,31 +77,13 @@ func (h *Host) admit(ix app.Index) error {
 
 // follow passes the committed writes to an index's Apply.
 func (h *Host) follow(ix app.Index) index {
-	var installed index
-	if ix.Attach != nil {
-		installed.keys = h.newKeys(ix.Name)
-		ix.Attach(installed.keys)
-	}
 	apply := func(id synod.TxID, w kv.MapWrites) { h.notifyIndex(ix, id, w) }
-	switch {
-	case ix.FromStart && installed.keys != nil:
-		f := startKeyFeed(h.Past, ix.Map, installed.keys, apply)
-		installed.stop, installed.upTo = f.stop, f.upTo
-	case ix.FromStart:
+	if ix.FromStart {
 		f := h.Past.Follow(ix.Map, apply)
-		installed.stop, installed.upTo = f.Stop, f.UpTo
-	default:
-		installed.stop = h.Store.Follow(ix.Map, apply)
-		installed.upTo = func() (synod.SeqNo, error) { return h.Committed().SeqNo, nil }
+		return index{stop: f.Stop, upTo: f.UpTo}
 	}
-	return installed
-}
-
-// newKeys returns the empty content of a key index.
-func (h *Host) newKeys(name string) *keyindex.Index {
-	log := cmp.Or(h.Logger, slog.New(slog.DiscardHandler)).With(slog.String("index", name))
-	report := func(err error) { h.Pauses.Record(context.Background(), "index "+name, err) }
-	return keyindex.New(cmp.Or(h.IndexFS, ledger.Disk()), h.IndexDir, log, report)
+	committed := func() (synod.SeqNo, error) { return h.Committed().SeqNo, nil }
+	return index{stop: h.Store.Follow(ix.Map, apply), upTo: committed}
 }
 
 // notifyIndex passes a transaction to an index. If the index panics, it continues with the
@@ -116,17 +93,17 @@ func (h *Host) notifyIndex(ix app.Index, id synod.TxID, w kv.MapWrites) {
 	defer func() {
 		v := recover()
 		if v != nil {
-			h.logPanic(ix, id, v)
+			h.logPanic(ix.Name, id, v)
 		}
 	}()
 	ix.Apply(id, writesOf(w))
 }
 
 // logPanic logs only the type of a panic, whose value can be private.
-func (h *Host) logPanic(ix app.Index, id synod.TxID, v any) {
+func (h *Host) logPanic(name string, id synod.TxID, v any) {
 	if h.Logger != nil {
 		h.Logger.LogAttrs(context.Background(), slog.LevelError, "an application index panicked; the writes of one transaction are missing in it",
-			slog.String("index", ix.Name), slog.String("tx", id.String()), slog.String("err", fmt.Sprintf("a %T", v)))
+			slog.String("index", name), slog.String("tx", id.String()), slog.String("err", fmt.Sprintf("a %T", v)))
 	}
 }
 
@@ -161,14 +138,11 @@ func (h *Host) UninstallIndex(name string) bool {
 		return false
 	}
 	ix.stop()
-	if ix.keys != nil {
-		ix.keys.Close()
-	}
 	delete(h.indexes, name)
 	return true
 }
 
-// Close removes all indexes, with their files.
+// Close removes all indexes, and waits for their goroutines.
 func (h *Host) Close() {
 	for _, name := range h.Indexes() {
 		h.UninstallIndex(name)

@@ -11,6 +11,7 @@ import (
 
 	"synod"
 	"synod/app"
+	"synod/internal/base/keysearch"
 	"synod/internal/node/indexing"
 	"synod/internal/store/kv"
 	"synod/internal/store/segment"
@@ -27,14 +28,14 @@ const (
 
 // searchKeys makes one index for several key indexes, so that the node reads each transaction once for all. It sorts
 // them by name, and returns a search for each. The caller holds mu.
-func (h *Host) searchKeys(declared []app.Index) (searches []*keySearch) {
+func (h *Host) searchKeys(declared []keysearch.Index) (searches []*keySearch) {
 	if len(declared) == 0 {
 		return nil
 	}
-	slices.SortFunc(declared, func(a, b app.Index) int { return strings.Compare(a.Name, b.Name) })
+	slices.SortFunc(declared, func(a, b keysearch.Index) int { return strings.Compare(a.Name, b.Name) })
 	def := indexing.Definition{
 		Reads: func(name string) bool {
-			return slices.ContainsFunc(declared, func(ix app.Index) bool { return ix.Map == name })
+			return slices.ContainsFunc(declared, func(ix keysearch.Index) bool { return ix.Map == name })
 		},
 		Terms: func(id synod.TxID, w kv.MapWrites, add func([]byte)) {
 			for i, ix := range declared {
@@ -55,32 +56,31 @@ func (h *Host) searchKeys(declared []app.Index) (searches []*keySearch) {
 	shared := h.startIndex(def, h.IndexMemory, horizon)
 	h.Past.NoteIndex()
 	for i := range declared {
-		searches = append(searches, &keySearch{index: shared, horizon: horizon, position: byte(i)}) //nolint:gosec // below indexesMax
+		searches = append(searches, &keySearch{index: shared, position: byte(i)}) //nolint:gosec // below indexesMax
 	}
 	return searches
 }
 
 // addTerms passes on the terms of a transaction for one key index. A panic must not stop the node: see notifyIndex.
-func (h *Host) addTerms(position byte, ix app.Index, id synod.TxID, w kv.MapWrites, add func([]byte)) {
+func (h *Host) addTerms(position byte, ix keysearch.Index, id synod.TxID, w kv.MapWrites, add func([]byte)) {
 	defer func() {
 		v := recover()
 		if v != nil {
 			add([]byte{position, termOfPanic})
-			h.logPanic(ix, id, v)
+			h.logPanic(ix.Name, id, v)
 		}
 	}()
 	term := append(make([]byte, 0, 64), position, termOfKey)
 	for _, write := range writesOf(w) {
-		for _, key := range ix.Keys(write) {
+		for _, key := range ix.Keys(write.Key, write.Value, write.Deleted) {
 			add(append(term, key...))
 		}
 	}
 }
 
-// keySearch implements app.KeySearch.
+// keySearch implements keysearch.Searcher.
 type keySearch struct {
 	index       *indexing.Index
-	horizon     func() synod.SeqNo
 	position    byte
 	uninstalled atomic.Bool
 }
@@ -90,8 +90,8 @@ var errUninstalled = fmt.Errorf("%w: the index is not installed on this node", a
 // searchPatience is how long a request reads transactions that are not indexed, before its client is told to retry.
 const searchPatience = time.Second
 
-// Search implements app.KeySearch.
-func (s *keySearch) Search(ctx context.Context, q app.KeyQuery) ([]synod.SeqNo, error) {
+// Search implements keysearch.Searcher.
+func (s *keySearch) Search(ctx context.Context, q keysearch.Query) ([]synod.SeqNo, error) {
 	if s.uninstalled.Load() {
 		return nil, errUninstalled
 	}
@@ -103,12 +103,6 @@ func (s *keySearch) Search(ctx context.Context, q app.KeyQuery) ([]synod.SeqNo, 
 		Range: segment.Range{From: q.From, To: q.To}, Terms: [][]byte{append(term, q.Key...)},
 		Limit: max(q.Limit, 0), Descending: q.Last, Patience: searchPatience,
 	}
-	if q.Ready {
-		ready, _ := s.index.Ready() // the reason concerns later transactions
-		query.From = max(query.From, s.horizon()+1)
-		query.To = min(query.To, ready)
-		query.Patience = 0
-	}
 	result, err := s.index.Search(ctx, query)
 	if errors.Is(err, indexing.ErrDiffers) {
 		return nil, synod.Errorf(500, synod.CodeInternalError, "The index cannot be used: %s.", err)
@@ -119,7 +113,7 @@ func (s *keySearch) Search(ctx context.Context, q app.KeyQuery) ([]synod.SeqNo, 
 	return result.Found, err
 }
 
-// Keys implements app.KeySearch. It needs memory for each key.
+// Keys implements keysearch.Searcher. It needs memory for each key.
 func (s *keySearch) Keys(ctx context.Context) (int, error) {
 	seen := map[string]struct{}{}
 	prefix := string([]byte{s.position, termOfKey})
