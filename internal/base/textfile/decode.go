@@ -2,7 +2,6 @@ package textfile
 
 import (
 	"bytes"
-	"encoding/binary"
 	"fmt"
 	"unicode/utf16"
 	"unicode/utf8"
@@ -33,22 +32,20 @@ const (
 // UTF-16 with a byte-order mark, as PowerShell's > writes it. Otherwise the error is an
 // *EncodingError. Line ends stay unchanged. The result may share memory with b.
 func Decode(b []byte) ([]byte, error) {
-	text, at := b, func(offset int) int { return offset }
-	switch {
-	case bytes.HasPrefix(b, []byte{0xFF, 0xFE, 0, 0}), bytes.HasPrefix(b, []byte{0, 0, 0xFE, 0xFF}):
+	if bytes.HasPrefix(b, []byte("\xff\xfe\x00\x00")) || bytes.HasPrefix(b, []byte("\x00\x00\xfe\xff")) {
 		return nil, &EncodingError{Line: 1, Column: 1, Found: "the text is UTF-32", Advice: saveAgain}
-	case bytes.HasPrefix(b, []byte{0xFF, 0xFE}), bytes.HasPrefix(b, []byte{0xFE, 0xFF}):
-		var err error
-		if text, err = fromUTF16(b); err != nil {
-			return nil, err
+	}
+	text := b
+	order := UTF16Order(b)
+	if order != nil {
+		var rest []byte
+		text, rest = AppendUTF16(nil, b[2:], order)
+		if len(rest) > 0 {
+			text = append(text, HalfCharacter)
 		}
-		at = func(offset int) int { return 2 + 2*len(utf16.Encode([]rune(string(text[:offset])))) }
 	}
 	if i := firstWrong(text); i >= 0 {
-		if text[i] == 0 {
-			return nil, encodingError(text, i, at(i), "NUL byte in the text", notText)
-		}
-		return nil, encodingError(text, i, at(i), fmt.Sprintf("0x%02X is not UTF-8", text[i]), saveAgain)
+		return nil, encodingError(text, i, order != nil)
 	}
 	for bytes.HasPrefix(text, []byte(mark)) { // two, when a tool put one before what had one
 		text = text[len(mark):]
@@ -72,36 +69,19 @@ func firstWrong(text []byte) int {
 	return end
 }
 
-func encodingError(text []byte, i, offset int, found, advice string) error {
-	line, column := Position(text, i)
-	return &EncodingError{Line: line, Column: column, Offset: offset, Found: found, Advice: advice}
-}
-
-// fromUTF16 reads UTF-16 in the byte order that its mark says.
-func fromUTF16(b []byte) ([]byte, error) {
-	var order binary.ByteOrder = binary.BigEndian
-	if b[0] == 0xFF {
-		order = binary.LittleEndian
+// encodingError describes the wrong byte at text[i]. converted says that the file is UTF-16.
+func encodingError(text []byte, i int, converted bool) error {
+	e := &EncodingError{Offset: i, Found: fmt.Sprintf("0x%02X is not UTF-8", text[i]), Advice: saveAgain}
+	e.Line, e.Column = Position(text, i)
+	if converted {
+		e.Offset = 2 + 2*len(utf16.Encode(bytes.Runes(text[:i])))
+		e.Found = "incomplete UTF-16 character"
 	}
-	text := make([]byte, 0, len(b)/2)
-	for i := 2; i < len(b); i += 2 {
-		if i+1 == len(b) {
-			return nil, encodingError(text, len(text), i, "incomplete UTF-16 character", "the file is truncated, or mixed with another: "+saveAgain)
-		}
-		r := rune(order.Uint16(b[i:]))
-		if utf16.IsSurrogate(r) {
-			second := rune(0)
-			if i+3 < len(b) {
-				second = rune(order.Uint16(b[i+2:]))
-			}
-			if r = utf16.DecodeRune(r, second); r == utf8.RuneError {
-				return nil, encodingError(text, len(text), i, "incomplete UTF-16 surrogate pair", saveAgain)
-			}
-			i += 2
-		}
-		text = utf8.AppendRune(text, r)
+	if text[i] == 0 {
+		e.Found = "NUL byte in the text"
+		e.Advice = notText
 	}
-	return text, nil
+	return e
 }
 
 // Position returns the line and column of a byte in a UTF-8 text, counted from 1. The

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"crypto/x509"
 	"encoding/asn1"
+	"encoding/pem"
 	"errors"
 	"fmt"
 	"strings"
@@ -32,38 +33,40 @@ func Named(name string, err error) error {
 	return fmt.Errorf("%s: %w", name, err)
 }
 
-// Containers that other tools have to open.
+// Files in ASN.1 that are not keys or certificates.
 var (
 	errPKCS12 = &FormatError{"the file is PKCS #12 (.pfx, .p12), not PEM", "openssl pkcs12 -in FILE -nodes -out key-and-cert.pem"}
 	errPKCS7  = &FormatError{"the file is PKCS #7 (.p7b) in DER, not PEM", "openssl pkcs7 -inform der -in FILE -print_certs -out cert.pem"}
-	errJava   = &FormatError{
-		"the file is a Java key store, not PEM",
-		"keytool -importkeystore -srckeystore FILE -destkeystore key.p12 && openssl pkcs12 -in key.p12 -nodes -out key-and-cert.pem",
-	}
-	errDER = errors.New("the file is DER, but not a whole certificate or key: check it with openssl asn1parse -inform der")
+	errDER    = errors.New("the file is DER, but not a whole certificate or key: check it with openssl asn1parse -inform der")
 )
 
-// container returns the error for a binary key store, or nil. Some tools write these in BER, so
-// only their first bytes are compared.
-func container(b []byte) error {
-	if bytes.HasPrefix(b, []byte("\xfe\xed\xfe\xed")) || bytes.HasPrefix(b, []byte("\xce\xce\xce\xce")) {
-		return errJava
+// fromDER returns keys and certificates in DER as PEM. If b is no ASN.1, it returns nil.
+func fromDER(b []byte) ([]byte, error) {
+	var blocks []byte
+	rest := b
+	for kind, size := BlockType(rest); kind != ""; kind, size = BlockType(rest) {
+		blocks = append(blocks, pem.EncodeToMemory(&pem.Block{Type: kind, Bytes: rest[:size]})...)
+		rest = rest[size:]
 	}
-	if len(b) < 8 || b[0] != 0x30 || b[1] < 0x80 || b[1] > 0x84 {
-		return nil
+	start := b[:min(len(b), 20)]
+	switch {
+	case len(rest) == 0:
+		return blocks, nil
+	case len(b) < 3 || b[0] != 0x30 || b[1] < 0x80:
+		return nil, nil
+	case bytes.Contains(start, []byte("\x02\x01\x03\x30")): // its version
+		return nil, errPKCS12
+	case bytes.Contains(start, []byte("\x2a\x86\x48\x86\xf7\x0d\x01\x07\x02")): // the identifier of signed data
+		return nil, errPKCS7
 	}
-	switch content := b[2+b[1]&0x7f:]; {
-	case bytes.HasPrefix(content, []byte("\x02\x01\x03\x30")):
-		return errPKCS12
-	case bytes.HasPrefix(content, []byte("\x06\x09\x2a\x86\x48\x86\xf7\x0d\x01\x07\x02")):
-		return errPKCS7
-	}
-	return nil
+	return nil, errDER
 }
 
 // BlockType returns the type of PEM block for the key or certificate in DER that b begins with,
-// and its length. For anything else it returns "". Keys are known by their structure alone, so
-// their algorithm does not matter.
+// and its length. For anything else it returns "".
+//
+// It knows keys by their structure. crypto/x509 parses neither encrypted keys nor curves such as
+// secp256k1, so package leak would let these private keys into a ledger.
 func BlockType(b []byte) (kind string, size int) {
 	var whole asn1.RawValue
 	if len(b) == 0 || b[0] != 0x30 {

@@ -81,7 +81,6 @@ func repeatsAKey(in *json.Decoder) (repeats bool) {
 func FuzzPEM(f *testing.F) {
 	user := testkit.Must(identity.NewUser("user", identity.Secp256r1, time.Now()))
 	f.Add([]byte("subject=CN=user\r\n  " + strings.TrimSpace(user.CertPEM) + "\ufeff" + user.KeyPEM))
-	f.Add(testkit.Must(json.Marshal(user.CertPEM)))
 	f.Add(utf16le(user.CertPEM))
 	f.Add(user.CertDER)
 	f.Fuzz(func(t *testing.T, file []byte) {

@@ -3,65 +3,55 @@ package textfile
 import (
 	"bytes"
 	"crypto/x509"
-	"encoding/base64"
 	"encoding/pem"
 	"errors"
+	"fmt"
 	"regexp"
 	"strings"
 )
 
-var errDamaged = errors.New("damaged PEM block: the text between its BEGIN and END lines is not valid Base64")
+const begin = "-----BEGIN "
 
-// border is where a PEM block begins or ends, with the space and the marks around it. The
-// line after it is next, since a block's headers follow at once.
+var errDamaged = errors.New(`damaged PEM block: it needs a BEGIN line, lines of Base64 and an END line, with real line ends instead of \n`)
+
+var lineEnds = strings.NewReplacer("\r\n", "\n", "\r", "\n")
+
+// border is where a PEM block begins or ends, with the space and the byte-order marks around it. pem.Decode
+// silently skips a block whose border does not begin a line, although ledgers and charters can have indented keys.
 var border = regexp.MustCompile(`[ \t\x{00A0}\x{FEFF}]*(-----(?:BEGIN|END) [^\n-]*-----)[ \t\x{00A0}\x{FEFF}]*\n?`)
 
-// PEM returns the PEM blocks of a text in their standard form, without the text around
-// them, such as the output of openssl -text. It accepts blocks that other readers refuse or
-// skip: indented blocks, files joined without a line end or with a byte-order mark between
-// them, and the line ends of any system. A text without a block is returned unchanged, so
-// that the caller can report the missing block. The text can be in any encoding that Decode
-// supports. A key or certificate in DER, or in base64 without the lines around it, becomes a block.
+// PEM returns the PEM blocks of a text in their standard form, without the text around them, such as
+// the output of openssl -text. A key or certificate in DER becomes a block. A text without a block is
+// returned as Decode returns it, so that the caller can report the missing block.
 func PEM(b []byte) ([]byte, error) {
-	if blocks, err := fromDER(b); blocks != nil || err != nil {
+	blocks, err := fromDER(b)
+	if blocks != nil || err != nil {
 		return blocks, err
 	}
-	if len(b) > 2 && b[0] == 0x30 && b[1] >= 0x80 {
-		return nil, errDER
-	}
-	text, err := Decode(b)
-	if rest := bytes.TrimRight(b, "\x00"); err != nil && bytes.Contains(rest, []byte("-----BEGIN ")) && bytes.IndexByte(rest, 0) < 0 {
-		text, err = bytes.ToValidUTF8(rest, []byte("?")), nil // openssl writes names beside the blocks in Latin-1
+	// What surrounds the blocks is dropped, so it need not be UTF-8: openssl writes names there in Latin-1.
+	text := bytes.TrimRight(b, "\x00")
+	if bytes.IndexByte(text, 0) >= 0 || !bytes.Contains(text, []byte(begin)) {
+		text, err = Decode(b)
 	}
 	if err != nil {
-		return nil, err
+		return nil, fmt.Errorf("the file is neither PEM nor DER: %w", err)
 	}
-	text = unescape(text)
-	lines := bytes.ReplaceAll(bytes.ReplaceAll(text, []byte("\r\n"), []byte("\n")), []byte("\r"), []byte("\n"))
-	lines = border.ReplaceAll(lines, []byte("\n$1\n"))
-	var out []byte
-	found := 0
+	lines := []byte(border.ReplaceAllString(lineEnds.Replace(string(text)), "\n$1\n"))
+	missing := bytes.Count(lines, []byte("\n"+begin))
 	for block, rest := pem.Decode(lines); block != nil; block, rest = pem.Decode(rest) {
-		if whole := pem.EncodeToMemory(block); whole != nil {
-			found++
-			out = append(out, whole...)
+		whole := pem.EncodeToMemory(block)
+		if whole != nil {
+			missing--
+			blocks = append(blocks, whole...)
 		}
 	}
-	if found < bytes.Count(lines, []byte("\n-----BEGIN ")) {
+	switch {
+	case missing > 0:
 		return nil, errDamaged
+	case blocks == nil:
+		return text, nil
 	}
-	if found > 0 {
-		return out, nil
-	}
-	if der, err := base64.StdEncoding.DecodeString(string(bytes.Join(bytes.Fields(text), nil))); err == nil {
-		if blocks, err := fromDER(der); blocks != nil || err != nil {
-			if format, ok := errors.AsType[*FormatError](err); ok { // as Azure Key Vault gives it out
-				err = &FormatError{format.Cause + ", and in base64", "base64 -d < FILE > decoded.bin && " + strings.ReplaceAll(format.Command, "FILE", "decoded.bin")}
-			}
-			return blocks, err
-		}
-	}
-	return text, nil
+	return blocks, nil
 }
 
 // Certificate reads a certificate in any form that PEM accepts. It must be the first block.
@@ -85,34 +75,5 @@ func HasKey(b []byte) bool {
 		return !bytes.HasPrefix(bytes.TrimSpace(b), []byte("{"))
 	}
 	_, otherFormat := errors.AsType[*FormatError](err)
-	return otherFormat || errors.Is(err, errDER) || bytes.HasPrefix(blocks, []byte("-----BEGIN "))
-}
-
-// fromDER returns keys and certificates in DER as PEM, or nil if b has anything else.
-func fromDER(b []byte) (blocks []byte, err error) {
-	if err := container(b); err != nil {
-		return nil, err
-	}
-	for len(b) > 0 {
-		kind, size := BlockType(b)
-		switch kind {
-		case "":
-			return nil, nil
-		case "ENCRYPTED PRIVATE KEY":
-			return nil, &FormatError{"the key is encrypted with a passphrase, and in DER", "openssl pkcs8 -inform der -in FILE -out key.pem"}
-		}
-		blocks, b = append(blocks, pem.EncodeToMemory(&pem.Block{Type: kind, Bytes: b[:size]})...), b[size:]
-	}
-	return blocks, nil
-}
-
-// unescape returns a text that was copied out of JSON, as nodes send certificates, with
-// the line ends that are spelled \n there. It takes one copied text and no whole JSON, in
-// which a block may be anybody's.
-func unescape(text []byte) []byte {
-	copied := bytes.Trim(text, "\" \t\r\n,")
-	if !bytes.HasPrefix(copied, []byte("-----BEGIN ")) || !bytes.Contains(copied, []byte(`-----\n`)) && !bytes.Contains(copied, []byte(`-----\r\n`)) {
-		return text
-	}
-	return bytes.ReplaceAll(bytes.ReplaceAll(copied, []byte(`\r`), nil), []byte(`\n`), []byte("\n"))
+	return otherFormat || errors.Is(err, errDER) || bytes.HasPrefix(blocks, []byte(begin))
 }

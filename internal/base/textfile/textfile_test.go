@@ -32,7 +32,7 @@ func utf16be(text string) []byte {
 }
 
 func TestDecodeReadsUTF8AndUTF16(t *testing.T) {
-	const text = "{\"name\": \"Jörg 👩‍💻\"}\r\n"
+	const text = "{\"name\": \"Jörg 👩‍💻 \uFFFD\"}\r\n"
 	for name, saved := range map[string][]byte{
 		"UTF-8":                 []byte(text),
 		"with a mark":           []byte("\uFEFF" + text),
@@ -51,9 +51,9 @@ func TestDecodeReadsUTF8AndUTF16(t *testing.T) {
 		"surrogates in UTF-8":         {"\xed\xa0\x80", "line 1, column 1 (byte 0): 0xED is not UTF-8: save the file as UTF-8"},
 		"UTF-16 without a mark":       {"{\x00}\x00", "line 1, column 2 (byte 1): NUL byte in the text: the file is binary, or UTF-16 without a byte-order mark: provide text saved as UTF-8"},
 		"UTF-32":                      {"\xff\xfe\x00\x00{\x00\x00\x00", "line 1, column 1 (byte 0): the text is UTF-32: save the file as UTF-8"},
-		"UTF-16 that is cut off":      {string(utf16le("a\nbc")[:9]), "line 2, column 2 (byte 8): incomplete UTF-16 character: the file is truncated, or mixed with another: save the file as UTF-8"},
-		"half a UTF-16 pair":          {string(utf16le("a")) + "\x00\xd8b\x00", "line 1, column 2 (byte 4): incomplete UTF-16 surrogate pair: save the file as UTF-8"},
-		"UTF-16 that ends in a half":  {string(utf16le("a")) + "\x00\xd8", "line 1, column 2 (byte 4): incomplete UTF-16 surrogate pair: save the file as UTF-8"},
+		"UTF-16 that is cut off":      {string(utf16le("a\nbc")[:9]), "line 2, column 2 (byte 8): incomplete UTF-16 character: save the file as UTF-8"},
+		"half a UTF-16 pair":          {string(utf16le("a")) + "\x00\xd8b\x00", "line 1, column 2 (byte 4): incomplete UTF-16 character: save the file as UTF-8"},
+		"UTF-16 that ends in a half":  {string(utf16le("a")) + "\x00\xd8", "line 1, column 2 (byte 4): incomplete UTF-16 character: save the file as UTF-8"},
 		"UTF-16 with a NUL in it":     {string(utf16le("ä\x00")), "line 1, column 2 (byte 4): NUL byte in the text: the file is binary, or UTF-16 without a byte-order mark: provide text saved as UTF-8"},
 		"bytes joined to a UTF-8 end": {"ok\r\nok\r\xc3", "line 3, column 1 (byte 7): 0xC3 is not UTF-8: save the file as UTF-8"},
 	} {
@@ -87,8 +87,8 @@ func TestPEMIsReadAsEditorsSaveIt(t *testing.T) {
 		"joined with marks (copy /b": {"\uFEFF" + one + "\uFEFF" + two, one + two},
 		"with headers":               {encrypted, encrypted},
 		"with headers, CR LF":        {strings.ReplaceAll(encrypted, "\n", "\r\n"), encrypted},
-		"copied out of JSON":         {`"` + strings.ReplaceAll(one+two, "\n", `\n`) + "\",\n", one + two},
-		"copied without its marks":   {strings.ReplaceAll(one, "\n", `\r\n`), one},
+		"below a name in Latin-1":    {"friendlyName: M\xfcller\n" + one, one},
+		"before a NUL":               {one + "\x00", one},
 		"no PEM":                     {"nothing\r\n", "nothing\r\n"},
 	} {
 		got, err := textfile.PEM([]byte(test.saved))
@@ -96,14 +96,18 @@ func TestPEMIsReadAsEditorsSaveIt(t *testing.T) {
 			t.Errorf("%s: got %q, %v, want %v", name, got, err, test.want)
 		}
 	}
-	for name, saved := range map[string]string{
-		"DER":                         "\x30\x82\x01\x0a",
-		"a damaged block after a one": one + strings.Replace(two, "A", "?", 1),
-		"one that is cut off":         one + two[:60],
-		"a whole JSON":                `{"cert":"` + strings.ReplaceAll(one, "\n", `\n`) + `"}`,
+	for name, test := range map[string]struct{ saved, want string }{
+		"DER that is cut off":         {"\x30\x82\x01\x0a", "not a whole certificate or key"},
+		"PKCS #7":                     {"\x30\x80\x06\x09\x2a\x86\x48\x86\xf7\x0d\x01\x07\x02", "openssl pkcs7 -inform der"},
+		"a damaged block after a one": {one + strings.Replace(two, "A", "?", 1), "damaged PEM block"},
+		"one that is cut off":         {one + two[:60], "damaged PEM block"},
+		"copied out of JSON":          {strings.ReplaceAll(one, "\n", `\n`), `instead of \n`},
+		"a whole JSON":                {`{"cert":"` + strings.ReplaceAll(one, "\n", `\n`) + `"}`, "damaged PEM block"},
+		"inside a binary file":        {"\x01\x00\n" + one, "the file is binary"},
 	} {
-		if got, err := textfile.PEM([]byte(saved)); err == nil {
-			t.Errorf("%s: read as %q", name, got)
+		got, err := textfile.PEM([]byte(test.saved))
+		if got != nil || err == nil || !strings.Contains(err.Error(), test.want) {
+			t.Errorf("%s: got %q, %v, want an error with %q", name, got, err, test.want)
 		}
 	}
 }

@@ -53,9 +53,8 @@ func TestAChainGivesItsLeafInAnyOrder(t *testing.T) {
 		"leaf first": leaf.pem + mid.pem + root.pem, "root first": root.pem + mid.pem + leaf.pem, "mixed": mid.pem + leaf.pem + root.pem,
 		"with a gap": root.pem + leaf.pem, "repeated": leaf.pem + mid.pem + leaf.pem, "after its key": string(key) + mid.pem + leaf.pem,
 		"DER": string(leaf.cert.Raw), "DER, joined": string(mid.cert.Raw) + string(leaf.cert.Raw),
-		"bare base64": base64.StdEncoding.EncodeToString(leaf.cert.Raw) + "\r\n",
-		"trusted":     armored("TRUSTED CERTIFICATE", []byte(string(leaf.cert.Raw)+"\x30\x00")),
-		"Latin-1":     "Bag Attributes\n friendlyName: M\xfcller\n" + leaf.pem,
+		"trusted": armored("TRUSTED CERTIFICATE", []byte(string(leaf.cert.Raw)+"\x30\x00")),
+		"Latin-1": "Bag Attributes\n friendlyName: M\xfcller\n" + leaf.pem,
 	} {
 		if got, err := anykey.Leaf([]byte(file)); err != nil || !got.Equal(leaf.cert) {
 			t.Errorf("%s: got another certificate or %v, want the leaf", name, err)
@@ -119,8 +118,8 @@ func TestOtherFormatsGetTheirCommand(t *testing.T) {
 		{private, "PuTTY-User-Key-File-3: ssh-rsa", "puttygen FILE"},
 		{private, `{"kty":"EC"}`, "createPrivateKey"},
 		{private, pfx, "openssl pkcs12 -in FILE"},
-		{private, base64.StdEncoding.EncodeToString([]byte(pfx)), "base64 -d < FILE > decoded.bin && openssl pkcs12 -in decoded.bin"},
-		{private, "\xfe\xed\xfe\xed\x00", "keytool -importkeystore"},
+		{private, base64.StdEncoding.EncodeToString([]byte(pfx)), "no line that begins with -----BEGIN"},
+		{private, "\xfe\xed\xfe\xed\x00", "neither PEM nor DER"},
 		{private, armored("PRIVATE KEY", []byte("x")), "damaged, or of an unsupported kind"},
 		{private, "", "the file is empty"},
 		{public, "ssh-rsa AAAA me@here", "ssh-keygen -e -m PKCS8"},

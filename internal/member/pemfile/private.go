@@ -14,15 +14,11 @@ import (
 // privateKeysMax is the number of private keys that one file may have. Each costs a run of the KDF.
 const privateKeysMax = 4
 
-// readPEM is textfile.ReadPEM for a file that may have encrypted keys.
+// readPEM is textfile.ReadPEM for a person's key, whose conversion should keep its passphrase.
 func readPEM(file string) ([]byte, error) {
 	content, err := textfile.ReadBytes(file, textfile.SizeMax)
 	if err != nil {
 		return nil, err
-	}
-	kind, size := textfile.BlockType(content)
-	if kind == encryptedType && size == len(content) {
-		return pem.EncodeToMemory(&pem.Block{Type: kind, Bytes: content}), nil
 	}
 	text, err := textfile.PEM(content)
 	format, ok := errors.AsType[*textfile.FormatError](err)

@@ -20,8 +20,8 @@ const (
 	socksIPv4, socksName, socksIPv6 = 1, 3, 4
 )
 
-// askSOCKS asks a SOCKS5 proxy for a tunnel. The proxy resolves the name. golang.org/x/net does this
-// too, but package client links no library.
+// askSOCKS asks a SOCKS5 proxy for a tunnel. The proxy resolves the name. golang.org/x/net/proxy does this
+// too, but it would enter the node, which links this package.
 func askSOCKS(conn net.Conn, user *url.Userinfo, address string) error {
 	host, portText, err := net.SplitHostPort(address)
 	if err != nil {

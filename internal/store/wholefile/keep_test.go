@@ -2,7 +2,6 @@ package wholefile_test
 
 import (
 	"bytes"
-	"encoding/base64"
 	"os"
 	"path/filepath"
 	"strings"
@@ -25,7 +24,6 @@ func TestKeepCopiesKeysAsPeopleSaveThem(t *testing.T) {
 		"Windows":     "\ufeff" + strings.ReplaceAll(who.CertPEM, "\n", "\r\n"),
 		"UTF-16":      "\xff\xfe" + strings.Join(strings.Split(who.CertPEM, ""), "\x00") + "\x00",
 		"DER":         string(who.CertDER),
-		"base64":      base64.StdEncoding.EncodeToString(who.CertDER),
 		"with text":   "subject=member\n" + who.CertPEM,
 		"cut":         who.CertPEM + who.KeyPEM[:80],
 		"PKCS #12":    "\x30\x82\x01\x00\x02\x01\x03\x30",
