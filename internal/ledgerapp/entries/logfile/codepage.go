@@ -2,12 +2,14 @@ package logfile
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
-	"strings"
 	"unicode/utf8"
 
 	"golang.org/x/text/encoding/charmap"
+	"golang.org/x/text/encoding/ianaindex"
+	"golang.org/x/text/encoding/unicode"
 )
 
 // ErrNotUTF8 is in the Fault of a record that a CodePage could make readable.
@@ -16,30 +18,22 @@ var ErrNotUTF8 = errors.New("save the file as UTF-8")
 // CodePage is an encoding with one byte for each character. The bytes of a file do not say which one it has.
 type CodePage = charmap.Charmap
 
-var withoutPunctuation = strings.NewReplacer("-", "", "_", "", " ", "")
-
-// usualNames turns the names that Python and iconv know into those of package charmap.
-var usualNames = strings.NewReplacer("cp", "windows", "latin10", "iso885916", "latin1", "iso88591", "latin2", "iso88592", "latin9", "iso885915")
-
-// FindCodePage returns the code page of Windows or ISO 8859 with a name, or nil for an empty name and for UTF-8.
+// FindCodePage returns the code page with a name that IANA has registered, or nil for an empty name and for UTF-8.
 func FindCodePage(name string) (*CodePage, error) {
-	spell := func(name string) string { return withoutPunctuation.Replace(strings.ToLower(name)) }
-	want := usualNames.Replace(spell(name))
-	if want == "" || want == "utf8" {
+	found, _ := ianaindex.IANA.Encoding(cmp.Or(name, "utf-8")) // nil for an unknown name
+	if found == unicode.UTF8 {
 		return nil, nil //nolint:nilnil // no code page is needed
 	}
-	for _, encoding := range charmap.All {
-		page, ok := encoding.(*CodePage)
-		extendsASCII := strings.HasPrefix(want, "windows") || strings.HasPrefix(want, "iso")
-		if ok && extendsASCII && spell(page.String()) == want {
-			return page, nil
-		}
+	page, ok := found.(*CodePage)
+	if !ok || page.DecodeByte('\n') != '\n' { // a file is cut into records before they are converted
+		return nil, fmt.Errorf("%.40q is not supported: use a name such as windows-1252, windows-1250 or iso-8859-15", name)
 	}
-	return nil, fmt.Errorf("%.40q is unknown: use a name such as windows-1252, windows-1250 or iso-8859-15", name)
+	return page, nil
 }
 
-// fromCodePage converts a record. A record that is valid UTF-8 stays as it is: hardly any text in a code page
-// is, and a file that was saved again as UTF-8 would otherwise be garbled for good.
+// fromCodePage converts a record. The code page's own decoder would store wrong characters for good: it garbles a
+// file that was saved again as UTF-8, and writes U+FFFD for a byte that has no character. So a record that
+// is valid UTF-8 stays as it is. Hardly any text in a code page is valid UTF-8.
 func fromCodePage(page *CodePage, raw []byte) ([]byte, error) {
 	if utf8.Valid(raw) {
 		return raw, nil

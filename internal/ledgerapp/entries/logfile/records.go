@@ -180,7 +180,7 @@ func (s *scanner) decoded() Record {
 	if wrong, ok := errors.AsType[*textfile.EncodingError](r.Fault); ok {
 		advice := errors.New(wrong.Advice)
 		switch {
-		case s.converted && text[wrong.Offset] == notUTF16:
+		case s.converted && text[wrong.Offset] == textfile.HalfCharacter:
 			wrong.Found = "incomplete UTF-16 character"
 		case text[wrong.Offset] != 0:
 			advice = ErrNotUTF8

@@ -139,6 +139,8 @@ func TestBadAndUnfinishedRecordsAreNamed(t *testing.T) {
 		{Text, false, string(damaged), "gzip: invalid checksum"},
 		{Text, false, "J\xf6rg\nb\n", "1!column 2: 0xF6 is not UTF-8: save the file as UTF-8|2=b"},
 		{Text, false, "\xff\xfea\x00\x00\xd8\n\x00b\x00\n\x00", "1!column 2: incomplete UTF-16 character: save the file as UTF-8|2=b"},
+		{Text, false, asUTF16(binary.BigEndian, strings.Repeat("€😀", 3000)+"\uFFFD\n"), "1=" + strings.Repeat("€😀", 3000) + "\uFFFD|<nil>"},
+		{Text, true, "\xff\xfea\x00\n\x00\x3d\xd8", "1=a|line 2: the file ends within a character"},
 		{Text, false, strings.Repeat("x", RecordMax+1) + "\nb\n", "longer than 33554432 bytes: want one entry on each line|2=b"},
 		{Text, false, "\xff\xfe\x00\x00a\x00\x00\x00", "UTF-32"},
 		{Text, false, "\x00\x00\xfe\xff\x00\x00\x00a", "UTF-32"},
@@ -202,8 +204,8 @@ func TestOptionsReadWhatAFileDoesNotSay(t *testing.T) {
 		{Options{Format: CSV}, "a, b\n\nx,1\n", `3={"a":"x","b":"1"}|<nil>`},
 		{Options{Format: CSV}, "a;b\nbolts;12,50 €\nnuts;7\n", `2={"a":"bolts","b":"12,50 €"}|3={"a":"nuts","b":"7"}|<nil>`},
 		{Options{Format: CSV}, "a\n$5\n7\n", `2={"a":"$5"}|3={"a":"7"}|<nil>`},
-		{Options{Format: Text, CodePage: testkit.Must(FindCodePage("cp1252"))}, "\x80\n", "1=€|<nil>"},
-		{Options{Format: Text, CodePage: testkit.Must(FindCodePage("Latin-1"))}, "\xa4\xf6\n", "1=¤ö|<nil>"},
+		{Options{Format: Text, CodePage: testkit.Must(FindCodePage("windows-1252"))}, "\x80\n", "1=€|<nil>"},
+		{Options{Format: Text, CodePage: testkit.Must(FindCodePage("latin1"))}, "\xa4\xf6\x80\n", "1=¤ö\u0080|<nil>"},
 		{Options{Format: CSV, CodePage: windows}, "\x80,b\nK\xf6ln,1\nKöln,2\n", `2={"€":"Köln","b":"1"}|3={"€":"Köln","b":"2"}|<nil>`},
 		{Options{Format: Text, CodePage: windows}, "a\x81\n", "1!column 2: 0x81 is no character of Windows 1252|<nil>"},
 		{Options{Format: Text, CodePage: testkit.Must(FindCodePage("iso-8859-2"))}, "\xa3\xf3d\xbc\n", "1=Łódź|<nil>"},
@@ -215,8 +217,10 @@ func TestOptionsReadWhatAFileDoesNotSay(t *testing.T) {
 			t.Errorf("%q: got %q, want %q", c.text, got, c.want)
 		}
 	}
-	_, err := FindCodePage("IBM Code Page 037")
-	if err == nil {
-		t.Error("a code page with other line ends than ASCII is accepted")
+	for _, name := range []string{"IBM037", "Shift_JIS", "UTF-16", "ansi"} {
+		_, err := FindCodePage(name)
+		if err == nil {
+			t.Errorf("%s is accepted, although it is no code page that extends ASCII", name)
+		}
 	}
 }
