@@ -126,12 +126,15 @@ fmt: linter ## format the code as lint wants it
 	$(GOLANGCI_LINT) fmt
 	@if command -v node >/dev/null; then node portal/lint.mjs fix; fi
 
-tidy: generate ## rewrite what is made from the code, such as docs/reference
+tidy: generate clients ## rewrite what is made from the code, such as docs/reference and the snapshot of interfaces
 	$(GO) -C tools/release mod tidy
 	$(GO) -C operator mod tidy
 	$(GO) -C examples/bank mod tidy
 	$(GO) test -run '^TestReference' ./internal/cli/pagecheck ./internal/node/config ./internal/script/js ./internal/node ./internal/store/tables ./internal/managed/portal ./internal/managed/telemetry -args -update
-	$(GO) test -skip ^TestPromised ./internal/repocheck -args -update
+	$(GO) test -run '^TestSnapshotOfTheOutput$$' ./internal/cli -args -update
+	UPDATE_SNAPSHOT=1 node --test clients/typescript/test/snapshot.test.mjs
+	tools/python/client snapshot
+	$(GO) test ./internal/repocheck -args -update
 
 clean: ## remove what make has made
 	rm -rf bin dist .venv .cache workspace
@@ -351,17 +354,11 @@ benchmarks:
 	$(MAKE) bench BENCH_FLAGS='--page docs/internals/benchmarks.md $(BENCH_FLAGS)'
 
 # What single guides ask for
-.PHONY: vulncheck promises bench-managed linked kube helm kubernetes-shell image-parts image
+.PHONY: vulncheck bench-managed linked kube helm kubernetes-shell image-parts image
 
 # Known vulnerabilities in the Go code that ships, with the standard library of releases; needs the internet.
 vulncheck: generate
 	for module in . operator; do GOTOOLCHAIN=$(RELEASE_GO) $(GO) -C $$module run $(GOVULNCHECK) ./... || exit; done
-
-# With each release: add new names to the files of promises.
-promises: generate
-	$(GO) test -run '^TestPromised' ./internal/repocheck ./internal/managed/azure ./internal/managed/model ./internal/managed/server ./internal/cli ./internal/script/js ./internal/node ./internal/ledgerapp ./internal/script/db -args -record
-	$(GO) -C operator test -run '^TestPromised' ./api/v1alpha1 ./cmd/kubectl-synod ./internal/pods -args -record
-	RECORD_PROMISES=1 $(MAKE) unit-clients
 
 # The managed service with 100 networks: its API's times, what it costs at rest.
 bench-managed: build

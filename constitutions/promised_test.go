@@ -10,8 +10,8 @@ import (
 	"synod/internal/store/tables"
 )
 
-// TestPromisedProposalsStayValid: members keep proposals and send them again, so that the
-// shipped constitution takes each that was valid in an earlier release.
+// TestPromisedProposalsStayValid: members keep proposals and send them again, so the
+// shipped constitution must not refuse one by accident.
 func TestPromisedProposalsStayValid(t *testing.T) {
 	text, err := os.ReadFile("testdata/promised_proposals.json")
 	if err != nil {
@@ -50,6 +50,6 @@ func (c *consortium) wantPromised(actions ...map[string]any) {
 	}
 	c.call(tx, js.GovReadOnly, &got, "validate", proposalOf(c.t, actions...))
 	if !got.Valid {
-		c.t.Errorf("%s is refused: %s. An earlier release promised it: keep it working beside whatever replaces it (docs/compatibility.md)", actions[0]["name"], got.Description)
+		c.t.Errorf("%s is refused: %s. If you meant this change, edit testdata/promised_proposals.json, and add an upgrade step to CHANGELOG.md", actions[0]["name"], got.Description)
 	}
 }

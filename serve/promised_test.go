@@ -48,11 +48,11 @@ func TestPromisedFlagsKeepTheirMeaning(t *testing.T) {
 	} {
 		got, code, done := parseArgs(c.args, io.Discard)
 		if code != c.code || done != (c.want.config == "") || !done && got != c.want {
-			t.Errorf("%q: got %+v, exit code %d, done %v; an earlier release promised %+v, exit code %d (docs/compatibility.md)", c.args, got, code, done, c.want, c.code)
+			t.Errorf("%q: got %+v, exit code %d, done %v; want %+v, exit code %d", c.args, got, code, done, c.want, c.code)
 		}
 	}
 	if code := Run(nil, []string{"--config", t.TempDir() + "/none.json"}, io.Discard); code != 103 {
-		t.Errorf("without its configuration's file a node exits with %d, promised was 103", code)
+		t.Errorf("without its configuration's file a node exits with %d, want 103", code)
 	}
 }
 
@@ -62,6 +62,6 @@ func TestPromisedVariablesKeepTheirMeaning(t *testing.T) {
 	t.Setenv("SYNOD_FETCH_MISSING_FILES", "true")
 	want := options{config: "node.json", level: slog.LevelInfo, host: "node0.example.com", fetch: "true"}
 	if got, _, _ := parseArgs([]string{"-c", "node.json"}, io.Discard); got != want {
-		t.Errorf("got %+v, want %+v as 0.2.0 promised (docs/compatibility.md)", got, want)
+		t.Errorf("got %+v, want %+v", got, want)
 	}
 }

@@ -37,14 +37,14 @@ var printers = map[string]int{
 // passedOn are the commands whose JSON is not their own.
 var passedOn = map[string]string{
 	"synod ledger tail": "the events of an application's feed",
-	"synod member show": "a response of /gov: see TestPromisedDocumentsKeepTheirOperations",
-	"synod user show":   "a response of /gov: see TestPromisedDocumentsKeepTheirOperations",
+	"synod member show": "a response of /gov",
+	"synod user show":   "a response of /gov",
 }
 
-// TestPromisedOutputKeepsItsProperties keeps the properties that each command prints with -o json.
+// TestSnapshotOfTheOutput compares the properties that each command prints with -o json with the snapshot.
 // It reads them from the types in the source, so that it also has those that are printed only in
 // rare cases. It fails if it cannot tell what a command prints.
-func TestPromisedOutputKeepsItsProperties(t *testing.T) {
+func TestSnapshotOfTheOutput(t *testing.T) {
 	stacks := map[*cobra.Command][]string{}
 	root := newRoot(&command.Env{
 		Stdin: strings.NewReader(""), Stdout: io.Discard, Stderr: io.Discard, Getenv: func(string) string { return "" },
@@ -77,7 +77,7 @@ func TestPromisedOutputKeepsItsProperties(t *testing.T) {
 	}
 	visit(root, nil)
 	promises.AddSourceType(offered, "synod ledger export ", s.imported(reflect.TypeFor[report.Entry]())) // JSON without -o
-	promises.Keep(t, "testdata/promised-output.txt", offered)
+	promises.Snapshot(t, "../repocheck/testdata/interfaces/output.txt", offered, updating())
 }
 
 // subpackages is the prefix of the packages that make and print for commands.

@@ -10,27 +10,23 @@ import (
 	"io"
 	"os"
 	"os/exec"
-	"regexp"
 	"strings"
 	"testing"
 
 	"synod/internal/lab/promises"
 )
 
-// publicPackages may be imported by other modules: what they export only grows.
+// publicPackages may be imported by other modules.
 var publicPackages = []string{"synod", "synod/app", "synod/app/apptest", "synod/client", "synod/constitutions", "synod/jsapp", "synod/receipt", "synod/serve"}
 
-// TestPromisedAPIKeepsItsNamesAndTypes keeps each exported name of the public packages, with its
-// type.
-func TestPromisedAPIKeepsItsNamesAndTypes(t *testing.T) {
+// TestSnapshotOfTheGoAPI compares each exported name of the public packages, and its type, with the snapshot.
+func TestSnapshotOfTheGoAPI(t *testing.T) {
 	offered := api{}
 	for _, p := range typesOf(t, publicPackages) {
 		offered.addPackage(p)
 	}
-	// This value names the release. The record has that of the first one.
-	const version = "synod/serve.Version"
-	offered[version] = regexp.MustCompile(`"synod-\d+\.\d+\.\d+"$`).ReplaceAllString(offered[version], `"synod-0.1.0"`)
-	promises.Keep(t, "testdata/promised-api.txt", offered)
+	offered["synod/serve.Version"] = "const" // its value changes with each release
+	promises.Snapshot(t, "testdata/interfaces/go.txt", offered, *update)
 }
 
 // typesOf are the packages as the compiler exports them.
@@ -124,8 +120,8 @@ func (a api) addFields(full string, s *types.Struct) {
 	}
 }
 
-// addInterface keeps the methods of an interface. It may get more of them only if
-// it has an unexported one: nobody else can satisfy it then.
+// addInterface adds the methods of an interface. A new method breaks the types that others have
+// written for it, unless the interface has an unexported method: nobody else can satisfy it then.
 func (a api) addInterface(full, kind string, i *types.Interface) {
 	closed := false
 	var names []string

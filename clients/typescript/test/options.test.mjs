@@ -40,9 +40,9 @@ test('each function refuses an unknown option by its name, and sends nothing', a
   assert.deepEqual(mock.requests, [])
 })
 
-test('each released option is accepted', () => {
-  const record = readFileSync(new URL('promised-api.txt', import.meta.url), 'utf8')
-  const options = [...record.matchAll(/^(?:Service\.)?(\w+) option: (\w+)/gm)]
+test('each option of the types is accepted', () => {
+  const snapshot = new URL('../../../internal/repocheck/testdata/interfaces/typescript.txt', import.meta.url)
+  const options = [...readFileSync(snapshot, 'utf8').matchAll(/^(?:Service\.)?(\w+) option: (\w+)/gm)]
   assert.notEqual(options.length, 0)
   for (const [, of, name] of options) checkOptions(of, { [name]: undefined })
 })

@@ -1,4 +1,4 @@
-// Each line of promised-api.txt is something that a released client offers. `make promises` adds lines, and removes none.
+// Compares the client's public names and types with their snapshot. `make tidy` rewrites the snapshot.
 import assert from 'node:assert/strict'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { test } from 'node:test'
@@ -6,7 +6,7 @@ import { fileURLToPath } from 'node:url'
 import ts from 'typescript'
 
 const inPackage = name => fileURLToPath(new URL(`../${name}`, import.meta.url))
-const record = inPackage('test/promised-api.txt')
+const snapshot = inPackage('../../internal/repocheck/testdata/interfaces/typescript.txt')
 const { exports } = JSON.parse(readFileSync(inPackage('package.json'), 'utf8'))
 
 const entryPoints = Object.entries(exports).flatMap(([path, target]) => {
@@ -21,7 +21,7 @@ const program = ts.createProgram(
 )
 const checker = program.getTypeChecker()
 
-/** Each alternative of a union has its own line, so that a later release can add one. */
+/** Each alternative of a union has its own line, so that a diff shows which one has changed. */
 function* describeType(name, type) {
   for (const part of type.isUnion() ? type.types : [type]) {
     yield `${name}: ${checker.typeToString(part, undefined, ts.TypeFormatFlags.NoTruncation)}`
@@ -82,11 +82,16 @@ async function offered() {
   return new Set(lines)
 }
 
-test('the names of earlier releases are still there', async () => {
-  const promised = readFileSync(record, 'utf8').split(/\r?\n/).filter(Boolean)
-  const now = await offered()
-  const gone = promised.filter(line => !now.has(line))
-  assert.deepEqual(gone, [], `An earlier release promised these (docs/compatibility.md):\n${gone.join('\n')}`)
-  if (process.env.RECORD_PROMISES) writeFileSync(record, `${[...now].sort().join('\n')}\n`)
-  else assert.notEqual(promised.length, 0)
+const advice =
+  `${snapshot} differs from the code. If you meant this change, run make tidy. ` +
+  'If users lose something, also add an upgrade step to CHANGELOG.md.'
+
+test('the interface is that of the snapshot', async () => {
+  const now = [...(await offered())].sort()
+  if (process.env.UPDATE_SNAPSHOT) writeFileSync(snapshot, `${now.join('\n')}\n`)
+  const listed = readFileSync(snapshot, 'utf8').split(/\r?\n/).filter(Boolean)
+  const gone = listed.filter(line => !now.includes(line))
+  const added = now.filter(line => !listed.includes(line))
+  const difference = [advice, 'Gone:', ...gone, 'New:', ...added].join('\n')
+  assert.equal(gone.length + added.length, 0, difference)
 })

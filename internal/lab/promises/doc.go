@@ -1,7 +1,13 @@
-// Package promises compares the names that a build offers to users (commands, routes, JSON
-// fields and others) with those of earlier releases. These names are recorded in files.
-// Lines are added to these files, but never removed. Tests of several packages have such
-// files.
+// Package promises helps tests to hold what docs/compatibility.md promises.
 //
-// docs/compatibility.md defines the promises, and when a file gets new lines.
+// Data that any release has stored must open. [Releases] names the directories testdata/release-VERSION that
+// have such data, and [Whole] and [Keep] find the properties that today's code would drop.
+//
+// An interface may change, but not by accident. [Snapshot] compares the interfaces that docs/reference does not
+// show with the files in internal/repocheck/testdata/interfaces. The tests of the TypeScript and Python clients
+// have their files there too.
+//
+// Only tests import this package.
+//
+// Reading order: releases.go, whole.go, lists.go, shape.go, gotype.go.
 package promises

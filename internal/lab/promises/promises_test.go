@@ -2,6 +2,7 @@ package promises
 
 import (
 	"encoding/json"
+	"fmt"
 	"go/ast"
 	"go/parser"
 	"go/token"
@@ -16,25 +17,46 @@ import (
 	"time"
 )
 
-func TestCompareFindsBrokenPromises(t *testing.T) {
-	promised := map[string]string{"kept": "int", "changed": "int", "gone": "int"}
-	now := map[string]string{"kept": "int", "changed": "string", "new": "int"}
-	want := []string{`changed changed from "int" to "string"`, "gone is gone (it was: int)"}
-	if got := compare(promised, now); !slices.Equal(got, want) {
-		t.Errorf("got %q, want %q", got, want)
+// failures collects what a helper reports, and does not fail the test.
+type failures struct {
+	testing.TB
+	text string
+}
+
+func (f *failures) Errorf(format string, args ...any) { f.text += fmt.Sprintf(format, args...) }
+
+func TestListsFindEachDifference(t *testing.T) {
+	file := filepath.Join(t.TempDir(), "list.txt")
+	listed := map[string]string{"a": "int", "a.b": "x: y"}
+	Snapshot(t, file, listed, true)
+	for name, c := range map[string]struct {
+		now            map[string]string
+		snapshot, keep string // patterns
+	}{
+		"same":    {listed, `^$`, `^$`},
+		"gone":    {map[string]string{"a": "int"}, `upgrade step.*\nGone:\na.b: x: y\nNew:\n$`, `Keep reading.*\na.b: x: y\n$`},
+		"new":     {map[string]string{"a": "int", "a.b": "x: y", "c": "int"}, `make tidy.*\nGone:\nNew:\nc: int\n$`, `^These.*\nc: int\n$`},
+		"changed": {map[string]string{"a": "bool", "a.b": "x: y"}, `Gone:\na: int\nNew:\na: bool\n$`, `Keep reading.*\na: int\n.*\na: bool\n$`},
+	} {
+		snapshot := &failures{TB: t}
+		Snapshot(snapshot, file, c.now, false)
+		if !regexp.MustCompile(c.snapshot).MatchString(snapshot.text) {
+			t.Errorf("%s: got %q from Snapshot, want %q", name, snapshot.text, c.snapshot)
+		}
+		keep := &failures{TB: t}
+		Keep(keep, file, c.now)
+		if !regexp.MustCompile(c.keep).MatchString(keep.text) {
+			t.Errorf("%s: got %q from Keep, want %q", name, keep.text, c.keep)
+		}
 	}
 }
 
-// TestRecordedPromisesAreReadBack: what is recorded is read back, and a meaning may hold the separator.
-func TestRecordedPromisesAreReadBack(t *testing.T) {
-	want := map[string]string{"b": "x: y", "a": ""}
-	file := filepath.Join(t.TempDir(), "record.txt")
-	if err := os.WriteFile(file, []byte(format(want)), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	got, err := read(file)
-	if err != nil || !maps.Equal(got, want) {
-		t.Errorf("got %q, %v, want %q", got, err, want)
+func TestWholeFindsDroppedValues(t *testing.T) {
+	got := &failures{TB: t}
+	Whole(got, "file", []byte(`{"a":[1,{"b":"1"}],"c":null}`), map[string]any{"a": []int{1}, "more": 2})
+	const want = `file: .a[1].b: got "", want "\"1\""`
+	if got.text != want {
+		t.Errorf("got %s, want %s", got.text, want)
 	}
 }
 
@@ -55,20 +77,6 @@ func TestAddTypeListsFields(t *testing.T) {
 	got := map[string]string{}
 	if AddType(got, "", reflect.TypeFor[tree]()); !maps.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
-	}
-}
-
-func TestAddOpenAPIListsOperations(t *testing.T) {
-	got := map[string]string{}
-	err := AddOpenAPI(got, []byte(`{"paths":{"/a/{b}":{"parameters":[{"in":"path","name":"b","required":true}],
-  "get":{"parameters":[{"in":"query","name":"c"}],"responses":{"200":{"content":{"application/json":{"schema":{"$ref":"#/components/schemas/x"}}}},"default":{}}}}},
-  "components":{"schemas":{"x":{"type":"object","properties":{"d":{"type":"array","items":{"type":"string"}}}}}}}`))
-	want := map[string]string{
-		"GET /a/{b}": "requires b", "GET /a/{b} takes b in the path": "parameter", "GET /a/{b} takes c in the query": "parameter", "GET /a/{b} answers 200": "possible",
-		"GET /a/{b} answers 200 application/json ": "object", "GET /a/{b} answers 200 application/json .d": "array", "GET /a/{b} answers 200 application/json .d[]": "string",
-	}
-	if err != nil || !maps.Equal(got, want) {
-		t.Errorf("got %q, %v, want %q", got, err, want)
 	}
 }
 
@@ -99,29 +107,6 @@ type tree struct {
 	got := map[string]string{}
 	if AddSourceType(got, "", p.Scope().Lookup("tree").Type()); !maps.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
-	}
-}
-
-func TestAddSchemaListsProperties(t *testing.T) {
-	var schema map[string]any
-	if err := json.Unmarshal([]byte(`{"type":"object","required":["a"],"definitions":{"b":{"type":"string","enum":["x"]}},
-  "properties":{"a":{"type":"integer","default":3,"maximum":9},"b":{"type":"array","items":{"$ref":"#/definitions/b"}}}}`), &schema); err != nil {
-		t.Fatal(err)
-	}
-	want := map[string]string{
-		"s": `object, required ["a"]`, "s.a": "integer, default 3", "s.b": "array", "s.b[]": "string, one of a list", "s.b[] = x": "taken",
-	}
-	got := map[string]string{}
-	if err := AddSchema(got, "s", schema); err != nil || !maps.Equal(got, want) {
-		t.Errorf("got %q, %v, want %q", got, err, want)
-	}
-}
-
-func TestAddValuesListsKeys(t *testing.T) {
-	want := map[string]string{".a[0]": "1", ".a[1].b": `"1"`}
-	got := map[string]string{}
-	if err := AddValues(got, "", []byte(`{"a":[1,{"b":"1"}],"c":null}`)); err != nil || !maps.Equal(got, want) {
-		t.Errorf("got %q, %v, want %q", got, err, want)
 	}
 }
 

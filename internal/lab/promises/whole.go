@@ -16,13 +16,11 @@ func Whole(t testing.TB, what string, stored []byte, read any) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	want, got := map[string]string{}, map[string]string{}
-	if err := AddValues(want, "", stored); err != nil || len(want) == 0 {
-		t.Fatalf("%s: got %d values, %v, want JSON with values", what, len(want), err)
+	want := valuesOf(t, what, stored)
+	if len(want) == 0 {
+		t.Fatalf("%s: got %s, want JSON with values", what, stored)
 	}
-	if err := AddValues(got, "", text); err != nil {
-		t.Fatal(err)
-	}
+	got := valuesOf(t, what, text)
 	for _, path := range slices.Sorted(maps.Keys(want)) {
 		if got[path] != want[path] {
 			t.Errorf("%s: %s: got %q, want %q", what, path, got[path], want[path])
@@ -30,21 +28,22 @@ func Whole(t testing.TB, what string, stored []byte, read any) {
 	}
 }
 
-// AddValues adds each value of a JSON document under its path, except null. name is the prefix of
-// the paths.
-func AddValues(to map[string]string, name string, document []byte) error {
+// valuesOf returns each value of a JSON document by its path, except null.
+func valuesOf(t testing.TB, what string, document []byte) map[string]string {
+	t.Helper()
 	var v any
 	if err := json.Unmarshal(document, &v); err != nil {
-		return err
+		t.Fatalf("%s: %v", what, err)
 	}
-	addValues(to, name, v)
-	return nil
+	values := map[string]string{}
+	addValues(values, "", v)
+	return values
 }
 
 func addValues(to map[string]string, name string, v any) {
 	switch v := v.(type) {
 	case nil:
-	case object:
+	case map[string]any:
 		for key, value := range v {
 			addValues(to, name+"."+key, value)
 		}

@@ -3,28 +3,10 @@ package azure
 import (
 	"errors"
 	"fmt"
-	"os"
-	"regexp"
 	"testing"
 
 	"synod/internal/managed/model"
 )
-
-// codes are the codes of errors that the API responds with.
-func codes(t *testing.T) []string {
-	t.Helper()
-	var all []string
-	for _, name := range []string{"errors.go", "../api/error.go", "../model/errors.go"} {
-		source, err := os.ReadFile(name)
-		if err != nil {
-			t.Fatal(err)
-		}
-		for _, m := range regexp.MustCompile(`(?m)^\tCode\w+\s+= "(\w+)"`).FindAllStringSubmatch(string(source), -1) {
-			all = append(all, m[1])
-		}
-	}
-	return all
-}
 
 // An error of the model has Azure's status and names on the wire; one that an older release
 // has stored with them stays as it is.

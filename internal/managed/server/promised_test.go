@@ -12,7 +12,6 @@ import (
 	"os"
 	"path"
 	"path/filepath"
-	"reflect"
 	"slices"
 	"strings"
 	"testing"
@@ -26,14 +25,6 @@ import (
 	"synod/internal/managed/notify"
 	"synod/internal/managed/votes"
 )
-
-// TestPromisedServerConfiguration keeps each key of the file that `synod server
-// --config` reads.
-func TestPromisedServerConfiguration(t *testing.T) {
-	offered := map[string]string{}
-	promises.AddType(offered, "", reflect.TypeFor[Config]())
-	promises.Keep(t, "testdata/promised-server-configuration.txt", offered)
-}
 
 // releasedData copies the databases and the metrics of a release's data directory.
 // It also returns when the release stopped.

@@ -12,7 +12,7 @@ import (
 	"github.com/google/go-cmp/cmp/cmpopts"
 )
 
-const toKeep = "An earlier release promised it: keep it working, also if there is a replacement (docs/compatibility.md)"
+const toKeep = "If you meant this change, edit the file in testdata, and add an upgrade step to CHANGELOG.md"
 
 // asWritten are the parts of a Config that quote the file.
 var asWritten = cmp.Options{cmpopts.IgnoreFields(Config{}, "Text", "Findings"), cmpopts.IgnoreFields(Interface{}, "Raw")}

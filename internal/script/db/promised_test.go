@@ -14,13 +14,6 @@ import (
 	"synod/internal/script/bundle"
 )
 
-func TestPromisedExportsRemain(t *testing.T) {
-	s := start(t, console(t, `import * as t from "synod:db"`))
-	var offered map[string]string
-	s.eval(`Object.fromEntries(Object.keys(t).filter((name) => name[0] !== "_").map((name) => [name, typeof t[name]]))`).JSON(&offered)
-	promises.Keep(t, "testdata/promised-exports.txt", offered)
-}
-
 // eachBuild runs a test with a release's own bundle, and with the same source built again. read returns the
 // release's files.
 func eachBuild(t *testing.T, since string, test func(t *testing.T, s service, read func(name string) []byte)) {
