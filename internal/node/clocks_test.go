@@ -42,7 +42,7 @@ func TestJoinIgnoresTheClockOfWhoAsks(t *testing.T) {
 		"no certificate":         {tls.Certificate{}, []string{"content-type", "application/json"}, 401},
 		"a page of another site": {follower.Certificate(), []string{"content-type", "text/plain", "sec-fetch-site", "cross-site"}, 401},
 	} {
-		got, err := s.requestAs(tc.as, primary, "main", "POST", "/node/join", `{"synod":{"oldest":1,"newest":2}}`, tc.header...)
+		got, err := s.requestAs(tc.as, primary, "main", "POST", "/node/join", `{"synod":{"oldest":3,"newest":3}}`, tc.header...)
 		if secrets := strings.Contains(got.body, "network_info"); err != nil || got.status != tc.status || secrets != (tc.status == 200) {
 			t.Errorf("%s: status %d, secrets %t, %v, want status %d", name, got.status, secrets, err, tc.status)
 		}

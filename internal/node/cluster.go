@@ -78,7 +78,6 @@ func (n *Node) receive(from synod.NodeID, message []byte) {
 func (n *Node) newLinks() *peer.Links {
 	return peer.New(peer.Config{
 		Self:         n.id.Node,
-		ReadReplica:  n.isReadReplica(),
 		Certificate:  func() *tls.Certificate { return n.id.Peer.Load() },
 		Service:      func() []*x509.Certificate { return []*x509.Certificate{n.service.Certificate()} },
 		Peer:         n.roster.Address,

@@ -140,7 +140,7 @@ func serviceKeyOf(t *testing.T, n *node.Node) *ecdsa.PrivateKey {
 // asksAgain is the join request of a node that has a row.
 func (s *service) asksAgain(as tls.Certificate, r *running) response {
 	s.t.Helper()
-	a, err := s.requestAs(as, r, "self", "POST", "/node/join", `{"synod":{"oldest":1,"newest":2}}`, "content-type", "application/json")
+	a, err := s.requestAs(as, r, "self", "POST", "/node/join", `{"synod":{"oldest":3,"newest":3}}`, "content-type", "application/json")
 	if err != nil {
 		s.t.Fatal(err)
 	}

@@ -90,6 +90,10 @@ func TestBadSnapshotDownloadIsDiscarded(t *testing.T) {
 					http.Error(w, "no joining here", 400)
 					return
 				}
+				if r.URL.Path == "/node/version" || r.URL.Path == "/node/network/nodes" {
+					http.NotFound(w, r)
+					return
+				}
 				x.response(w, r)
 			})
 			dir, cfg := s.joining(func(cfg object) {
@@ -126,9 +130,9 @@ func TestNodeRefusesInvalidJoinResponses(t *testing.T) {
 	t.Parallel()
 	s := newService(t)
 	for name, x := range map[string]struct{ response, says string }{
-		"two releases ahead": {`{"node_status":"Trusted","network_info":{},"synod":{"version":5,"origin":1}}`, "the service uses version 5 of the join protocol, this node supports 1 to 3: upgrade one release at a time"},
+		"two releases ahead": {`{"node_status":"Trusted","network_info":{},"synod":{"version":5,"origin":1}}`, "the service uses version 5 of the join protocol, this node supports 3 to 3: upgrade one release at a time"},
 		"a service of CCF":   {`{"node_status":"Trusted","network_info":{}}`, "the service does not run Synod"},
-		"a key that is none": {`{"node_status":"Trusted","network_info":{"identity":{"priv_key":"x","cert":"y"}},"synod":{"version":1,"origin":1}}`, "service key"},
+		"a key that is none": {`{"node_status":"Trusted","network_info":{"identity":{"priv_key":"x","cert":"y"}},"synod":{"version":3,"origin":1}}`, "service key"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			fake := s.respondsTo(t, "fake.pem", func(w http.ResponseWriter, _ *http.Request) { _, _ = w.Write([]byte(x.response)) })

@@ -37,8 +37,8 @@ func TestJoinAsksAgainWhoRedirected(t *testing.T) {
 	path := func(name string) string { return filepath.Join(dir, name) }
 	gone := ports.Address(t)
 	var asked atomic.Int64
-	target := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
-		if asked.Add(1) == 1 {
+	target := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.URL.Path == "/node/join" && asked.Add(1) == 1 {
 			w.Header().Set("location", "https://"+gone+"/node/join")
 			w.WriteHeader(http.StatusPermanentRedirect)
 			return

@@ -24,6 +24,7 @@ import (
 	"synod/client"
 	"synod/internal/crypto/attest"
 	"synod/internal/crypto/identity"
+	"synod/internal/lab/testkit/ports"
 	"synod/internal/lab/testkit/preparedkeys"
 	"synod/internal/lab/testkit/tier"
 	"synod/internal/node/join"
@@ -125,11 +126,12 @@ func newApplicant(t *testing.T) *applicant {
 	}
 	t.Cleanup(func() { _ = user.Close() })
 	itf := object{"bind_address": "127.0.0.1:1", "published_address": "127.0.0.1:1"}
+	clients := object{"published_address": ports.Address(t)} // joining nodes ask a trusted node for its version
 	return &applicant{key: key, cert: cert, user: user, body: object{
-		"node_info_network":     object{"node_to_node_interface": itf, "rpc_interfaces": object{"main": itf}},
+		"node_info_network":     object{"node_to_node_interface": itf, "rpc_interfaces": object{"main": clients}},
 		"quote_info":            object{"format": "Insecure_Virtual", "quote": quote.Evidence, "endorsements": ""},
 		"public_encryption_key": applicantKey(), "startup_seqno": 0, "certificate_signing_request": csr,
-		"synod": object{"oldest": 1, "newest": 1},
+		"synod": join.SpokenJoins,
 	}}
 }
 
@@ -321,7 +323,8 @@ func TestInvalidJoinRequestsAreRefused(t *testing.T) {
 		{"too much data", func(a *applicant) { a.body["node_data"] = strings.Repeat("x", 300_000) }, 413, "RequestBodyTooLarge", "shorten node_data"},
 		{"a body of another shape", func(a *applicant) { a.body["quote_info"] = 7 }, 400, "InvalidInput", ""},
 		{"a node of CCF", func(a *applicant) { delete(a.body, "synod") }, 400, "InvalidInput", "only nodes that run Synod can join"},
-		{"two releases ahead", func(a *applicant) { set(a.body, object{"oldest": 4, "newest": 5}, "synod") }, 400, "InvalidInput", "this service 1 to 3: upgrade one release at a time"},
+		{"two releases ahead", func(a *applicant) { set(a.body, object{"oldest": 4, "newest": 5}, "synod") }, 400, "InvalidInput", "this service 3 to 3: upgrade one release at a time"},
+		{"release 0.6.0", func(a *applicant) { set(a.body, object{"oldest": 1, "newest": 3}, "synod") }, 200, "", `"node_status":"Pending"`},
 		{"one release ahead", func(a *applicant) { set(a.body, object{"oldest": 3, "newest": 4}, "synod") }, 200, "", `"node_status":"Pending"`},
 	} {
 		t.Run(x.name, func(t *testing.T) {

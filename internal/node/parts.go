@@ -59,6 +59,7 @@ func (n *Node) makeEarlyParts(in inputs) {
 		Listeners:   n.listeners,
 		Snapshots:   n.snapshots,
 		Statement:   in.statement,
+		Releases:    in.releases,
 	}
 	n.initial = filesync.NewStartSnapshot(n.client, filesync.StartSnapshotDeps{
 		Config:    n.cfg,

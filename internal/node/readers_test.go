@@ -4,7 +4,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"net/http"
 	"os"
 	"path/filepath"
 	"strings"
@@ -213,28 +212,4 @@ func TestResumeWaitsForNoReader(t *testing.T) {
 	s.launch(command, s.directories())
 	s.ready(&running{Node: s.Node})
 	s.wantRecord(1, "of the first life")
-}
-
-// TestReadReplicaAtOldService has a service respond as release 0.1.0 does, which knows only version 1.
-func TestReadReplicaAtOldService(t *testing.T) {
-	t.Parallel()
-	s := newService(t)
-	old := s.respondsTo(t, "old.pem", func(w http.ResponseWriter, r *http.Request) {
-		var in struct{ Synod struct{ Oldest int } }
-		if json.NewDecoder(r.Body).Decode(&in) == nil && in.Synod.Oldest <= 1 {
-			t.Error("the service would record the reader as a voter")
-		}
-		http.Error(w, `{"error":{"code":"InvalidInput","message":"The node speaks versions 2 to 2 of the join protocol, this service 1 to 1: upgrade one release at a time."}}`, http.StatusBadRequest)
-	})
-	r, err := s.begin(nil, s.path("reader"), s.configuration("reader", object{
-		"type": "Join", "service_certificate_file": s.path("old.pem"),
-		"join": object{"target_rpc_address": old.Listener.Addr().String(), "fetch_recent_snapshot": false, "reader": true},
-	}))
-	if err != nil {
-		t.Fatal(err)
-	}
-	<-r.ended
-	if r.err == nil || !strings.Contains(r.err.Error(), "runs a release without read replicas") {
-		t.Errorf("it ended with %v", r.err)
-	}
 }

@@ -40,7 +40,7 @@ func TestRecoveryRetiresNodesWithAmbiguousRows(t *testing.T) {
 	old.on(allowedGuest(t))
 	s := old.recover(false)
 	s.reopen()
-	a, err := s.requestAs(certificate, s.nodes[0], "main", "POST", "/node/join", `{"synod":{"oldest":1,"newest":2}}`, "content-type", "application/json")
+	a, err := s.requestAs(certificate, s.nodes[0], "main", "POST", "/node/join", `{"synod":{"oldest":3,"newest":3}}`, "content-type", "application/json")
 	testkit.NoError(t, err)
 	wantNoKeys(t, a)
 	var info tables.NodeInfo

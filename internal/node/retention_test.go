@@ -87,11 +87,6 @@ func TestCutPrunesEveryNodeAndNewNodesStillJoin(t *testing.T) {
 	if !strings.Contains(err.Error(), "the ledger is pruned up to") {
 		t.Errorf("a join without a snapshot: %v", err)
 	}
-	old := newApplicant(t)
-	old.body["synod"], old.body["startup_seqno"] = object{"oldest": 1, "newest": 2}, seqnoOf(s.committed(s.primary())[0])
-	if a := s.apply(s.primary(), old); a.status != 400 || !strings.Contains(a.body, "use a newer release") {
-		t.Errorf("a node of 0.5.0: %d %s", a.status, a.body)
-	}
 	joined := s.join(func(cfg object) { set(cfg, true, "ledger", "fetch_missing_files") })
 	s.trust(joined)
 	s.shows(joined, 1, "lives on")

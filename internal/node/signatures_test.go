@@ -11,7 +11,6 @@ import (
 	"synod"
 	"synod/client"
 	"synod/examples/logging/logapp"
-	"synod/internal/crypto/identity"
 	"synod/internal/lab/testkit/tier"
 	"synod/internal/store/ledger"
 	"synod/internal/store/snapshot"
@@ -223,43 +222,4 @@ func TestCOSEOnlyRecovery(t *testing.T) {
 	}
 	s.wantLedger()
 	s.wantAudit(s.dir)
-}
-
-// TestCOSEOnlyAndEarlierRelease keeps such signatures from nodes that speak only version 1.
-func TestCOSEOnlyAndEarlierRelease(t *testing.T) {
-	tier.Check(t)
-	t.Parallel()
-	s := startNodes(t, 1)
-	primary := s.nodes[0]
-	s.pass(chooseSignatures(false)) // changes nothing
-	old := newApplicant(t)
-	silent := newGate(t, func() (string, error) { return "", errRetry })
-	old.body["node_info_network"].(object)["node_to_node_interface"] = object{"published_address": silent.Addr().String()}
-	id := identity.NodeIDOf(&old.key.PublicKey)
-	if got := s.apply(primary, old); got.status != 200 {
-		t.Fatalf("got %d %s, want 200", got.status, got.body)
-	}
-	s.pass(trustAction(id), chooseSignatures(true))
-	for range 3 {
-		if _, alone := s.signedAlone(primary); alone {
-			t.Fatal("only the service signs, but a node may not be able to read that")
-		}
-	}
-	for _, a := range []*applicant{old, newApplicant(t)} {
-		if got := s.apply(primary, a); got.status != 400 || !strings.Contains(got.body, "use a newer release") {
-			t.Errorf("a node of an earlier release asks to join: %d %s", got.status, got.body)
-		}
-	}
-	s.pass(removeAction(id))
-	s.untilCOSEOnly(primary)
-
-	s.pass(chooseSignatures(false))
-	back := newApplicant(t)
-	if got := s.apply(primary, back); got.status != 400 || !strings.Contains(got.body, "join from a later snapshot") {
-		t.Errorf("it asks for the whole ledger: %d %s", got.status, got.body)
-	}
-	back.body["startup_seqno"] = s.put(primary, 1, "after the end").SeqNo + 1
-	if got := s.apply(primary, back); got.status != 200 {
-		t.Errorf("it asks for the ledger after the end: %d %s", got.status, got.body)
-	}
 }

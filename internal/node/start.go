@@ -35,6 +35,12 @@ func (n *Node) start() error {
 	if err != nil {
 		return err
 	}
+	if in.releases != nil {
+		err = in.releases.Run(context.Background())
+		if err != nil {
+			return err
+		}
+	}
 	if err := n.writePID(); err != nil {
 		return err
 	}
@@ -110,10 +116,11 @@ func (n *Node) withOnlyCopy(err error) error {
 	return err
 }
 
-// inputs has what the files of the configured command say. A command sets only its own field.
+// inputs has what the files of the configured command say. A command sets only its own fields.
 type inputs struct {
 	genesis   *lifecycle.Genesis         // Start
 	statement []byte                     // Join, if it has a transparent statement
+	releases  *join.ReleaseCheck         // Join
 	previous  *lifecycle.PreviousService // Recover
 }
 
@@ -125,6 +132,7 @@ func (n *Node) checkStart() (in inputs, err error) {
 	switch n.cfg.Command.Type {
 	case config.CommandJoin:
 		certificateErr := n.readServiceCertificate()
+		in.releases = &join.ReleaseCheck{Config: n.cfg, Service: n.service}
 		in.statement, err = join.ReadStatement(n.cfg)
 		return in, errors.Join(certificateErr, err)
 	case config.CommandRecover:

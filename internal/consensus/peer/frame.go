@@ -12,11 +12,8 @@ import (
 // The protocol versions that this release supports. Both sides use the newest common
 // version.
 const (
-	versionOldest = 1
+	versionOldest = 3 // new in release 0.6.0
 	versionNewest = 3
-	// versionReadReplicas is the first version whose nodes know read replicas. Its frames are those of
-	// version 1.
-	versionReadReplicas = 2
 )
 
 // kind is the type of a frame. If the bit skippable is set, a release that does not know

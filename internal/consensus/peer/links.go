@@ -26,9 +26,6 @@ const MessageMax = 65 << 20
 type Config struct {
 	// Self is the ID of this node.
 	Self synod.NodeID
-	// ReadReplica means that this node must never vote. It then has no links with nodes of releases
-	// without read replicas: as leaders, they would make it a voter as soon as it responds.
-	ReadReplica bool
 	// Certificate returns the node's current certificate, endorsed by the
 	// service, and its key. New connections use the current one.
 	Certificate func() *tls.Certificate
@@ -99,9 +96,6 @@ func New(config Config) *Links {
 		large:  make(chan struct{}, largeFramesMax),
 		oldest: versionOldest, newest: versionNewest, wearMax: wearMax,
 		links: map[synod.NodeID]*link{}, inbound: map[synod.NodeID]*inbound{},
-	}
-	if config.ReadReplica {
-		l.oldest = versionReadReplicas
 	}
 	if l.dial == nil {
 		l.dial = new(net.Dialer).DialContext

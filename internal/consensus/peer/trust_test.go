@@ -6,6 +6,7 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"crypto/x509/pkix"
+	"errors"
 	"math/big"
 	"strings"
 	"testing"
@@ -224,7 +225,7 @@ func TestLinkNeedsACommonProtocolVersion(t *testing.T) {
 	for _, c := range []struct {
 		oldest, newest uint16
 		ok             bool
-	}{{1, 1, true}, {1, 2, true}, {2, 3, true}, {3, 4, true}, {4, 5, false}, {0, 1, true}, {0, 0, false}} {
+	}{{1, 3, true}, {3, 3, true}, {3, 4, true}, {4, 5, false}} {
 		a, b := s.node(), s.node().serve(nil)
 		s.set(a.id, "")
 		a.oldest, a.newest = c.oldest, c.newest
@@ -238,20 +239,20 @@ func TestLinkNeedsACommonProtocolVersion(t *testing.T) {
 	}
 }
 
-// TestReadReplicaAvoidsOldNodes lets a read replica meet a node of version 1, whichever dials.
-func TestReadReplicaAvoidsOldNodes(t *testing.T) {
+// TestOldNodeIsRefusedWhicheverSideDials lets a node meet one with the versions of release 0.5.0.
+func TestOldNodeIsRefusedWhicheverSideDials(t *testing.T) {
 	s := newService(t)
-	readReplica, old, present := s.node(func(c *Config) { c.ReadReplica = true }), s.node(), s.node()
-	old.newest = 1
-	for _, n := range []*testNode{readReplica, old, present} {
-		n.serve(nil)
+	present, old := s.node(), s.node()
+	old.oldest, old.newest = 1, 2
+	present.serve(nil)
+	old.serve(nil)
+	_, err := old.Links.Call(t.Context(), present.id, nil)
+	if !errors.Is(err, ErrUnreachable) || !strings.Contains(err.Error(), "replace the older node by a node of 0.6.0") {
+		t.Errorf("the old node dials: got %v, want a refusal that says what to do", err)
 	}
-	for other, ok := range map[*testNode]bool{old: false, present: true} {
-		_, out := readReplica.Links.Call(t.Context(), other.id, nil)
-		_, in := other.Links.Call(t.Context(), readReplica.id, nil)
-		if (out == nil) != ok || (in == nil) != ok {
-			t.Errorf("with a node of versions up to %d: %v, and back: %v", other.newest, out, in)
-		}
+	_, err = present.Links.Call(t.Context(), old.id, nil)
+	if !errors.Is(err, ErrUnreachable) || !strings.Contains(err.Error(), "upgrade one release at a time") {
+		t.Errorf("the present node dials: got %v, want a refusal that says what to do", err)
 	}
 }
 

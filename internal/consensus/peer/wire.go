@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"synod"
+	"synod/internal/base/oldest"
 )
 
 // Timeouts of a connection.
@@ -181,7 +182,11 @@ func (l *Links) hearHello(w *wire) (h hello, err error) {
 	if h.to != string(l.config.Self) {
 		return h, mismatchError(fmt.Sprintf("the link is for node %s, but this is node %s", synod.NodeID(clip(h.to)), l.config.Self))
 	}
-	if h.newest < l.oldest || h.oldest > l.newest {
+	if h.newest < l.oldest {
+		return h, mismatchError(fmt.Sprintf("one node supports versions %d to %d of the protocol between nodes, and the other works only with Synod %s or newer: "+
+			"replace the older node by a node of %[3]s", h.oldest, h.newest, oldest.Release))
+	}
+	if h.oldest > l.newest {
 		return h, mismatchError(fmt.Sprintf("the peer supports versions %d to %d, this node %d to %d: upgrade one release at a time",
 			h.oldest, h.newest, l.oldest, l.newest))
 	}

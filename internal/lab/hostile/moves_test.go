@@ -253,7 +253,7 @@ func (w *world) applicantFor(first *process, m machine) *applicant {
 
 // waitsToJoin sends a join request, and reports whether the applicant is told to wait.
 func (w *world) waitsToJoin(p *process, a *applicant) bool {
-	request := object{"synod": object{"oldest": 1, "newest": 2}}
+	request := object{"synod": nodejoin.SpokenJoins}
 	if a != w.stowaway && a.row.Status != "" {
 		proof := testkit.Must(nodejoin.ProveUser(a.id)) // the host can run its programs as any user
 		defer proof.Close()

@@ -6,6 +6,7 @@ import (
 	"encoding/hex"
 	"encoding/json"
 	"encoding/pem"
+	"log/slog"
 	"math/rand/v2"
 	"slices"
 	"sync/atomic"
@@ -13,6 +14,7 @@ import (
 
 	"synod"
 	"synod/app"
+	"synod/internal/base/oldest"
 	"synod/internal/consensus"
 	"synod/internal/crypto/identity"
 	"synod/internal/node/auth"
@@ -21,7 +23,6 @@ import (
 	"synod/internal/node/custody"
 	"synod/internal/store/kv"
 	"synod/internal/store/tables"
-	"synod/internal/store/tree"
 )
 
 // Admission decides about nodes that ask to join the service.
@@ -33,6 +34,8 @@ type Admission struct {
 
 	madeRoom atomic.Pointer[madeRoom]
 	Refused  Refusals
+
+	oldNodeLogged atomic.Int64 // the minute since 1970 in which refuseOldNode has last written to the log
 }
 
 // AdmissionDeps has what the Admission uses of its node. All fields are required.
@@ -72,6 +75,9 @@ func (a *Admission) ServeJoin(c *app.Context) error {
 	if err := c.Decode(&in); err != nil {
 		return err
 	}
+	if in.Synod != nil && in.Synod.Newest < SpokenJoins.Oldest {
+		return a.refuseOldNode(c)
+	}
 	if !slices.Contains(core.TakesPart, a.State.Startup()) {
 		return synod.Errorf(500, synod.CodeInternalError, "Target node should be part of network to accept new nodes.")
 	}
@@ -88,12 +94,6 @@ func (a *Admission) ServeJoin(c *app.Context) error {
 		return synod.Errorf(400, synod.CodeStartupSeqnoIsOld,
 			"Node requested to join from seqno %d which is older than this node startup seqno %d. A snapshot at least as recent as %d must be used instead.",
 			*in.StartupSeqno, a.logStart(), a.logStart())
-	}
-	if err := checkReadsLedger(c.Tx(), &in); err != nil {
-		return err
-	}
-	if err := checkKnowsHorizon(c.Tx(), &in); err != nil {
-		return err
 	}
 	id := identity.NodeIDOf(cert.PublicKey)
 	info, known, err := tables.GetJSON[tables.NodeInfo](c.Tx(), tables.Nodes, []byte(id))
@@ -121,6 +121,19 @@ func (a *Admission) ServeJoin(c *app.Context) error {
 		return err
 	}
 	return a.admit(c, id, cert, &in)
+}
+
+// refuseOldNode returns the error for a node of a release that is too old. That node prints the error, and ends.
+// Anybody may ask to join, so the log gets at most one line a minute.
+func (a *Admission) refuseOldNode(c *app.Context) error {
+	minute := time.Now().Unix() / 60
+	last := a.oldNodeLogged.Swap(minute)
+	if last != minute {
+		a.Log.Info(c.Context(), "Refused a joining node that is older than Synod "+oldest.Release+": start that node with this service's release",
+			slog.String("from", c.Request.Remote.String()))
+	}
+	return synod.Errorf(400, synod.CodeInvalidInput,
+		"The node is older than Synod %s, and this service works only with %[1]s or newer: start the node with the service's release.", oldest.Release)
 }
 
 // recordLogStart notes that a node which was away continues after a snapshot.
@@ -430,23 +443,6 @@ func checkCSR(cert *x509.Certificate, text string) error {
 	}
 	if !bytes.Equal(csr.RawSubjectPublicKeyInfo, cert.RawSubjectPublicKeyInfo) {
 		return synod.Errorf(400, synod.CodeCSRPublicKeyInvalid, "Public key in CSR does not match TLS client identity.")
-	}
-	return nil
-}
-
-// checkReadsLedger refuses a joining node that could meet a signature that it cannot read.
-func checkReadsLedger(state tree.State, in *joinRequest) error {
-	at, chosen := state.VersionOfPreviousWrite(tables.LedgerSignatures, tables.UnitKey())
-	if !chosen || in.Synod == nil || in.Synod.Newest >= joinCOSEOnly {
-		return nil
-	}
-	if choice, _ := core.Readable[tables.SignatureChoice](state, tables.LedgerSignatures, string(tables.UnitKey())); choice.COSEOnly {
-		return synod.Errorf(400, synod.CodeInvalidInput,
-			"Members have chosen COSE-only signatures, which the node's release cannot read: use a newer release.")
-	}
-	if in.StartupSeqno == nil || synod.SeqNo(*in.StartupSeqno) < at {
-		return synod.Errorf(400, synod.CodeInvalidInput,
-			"Before seqno %d, the ledger may have COSE-only signatures, which the node's release cannot read: join from a later snapshot, or use a newer release.", at)
 	}
 	return nil
 }

@@ -40,6 +40,7 @@ type Client struct {
 	Platform    *core.Platform
 	Listeners   *core.Listeners
 	Snapshots   *snapshot.Dir
+	Releases    *ReleaseCheck // nil unless the node was started to join
 
 	KeyProof  []byte // proves that this node has the service's keys; see proveKey; set before the first request to join
 	Statement []byte // transparent statement about this node's host data, or nil; see ReadStatement
@@ -99,14 +100,10 @@ func (j *Client) AskToJoin(ctx context.Context, client *http.Client, target stri
 	if err != nil {
 		return nil, "", err
 	}
-	versions := &SpokenJoins
-	if j.ReadReplica {
-		versions = &readerJoins
-	}
 	body, err := json.Marshal(joinRequest{
 		NodeInfoNetwork: tables.NodeInfo{NodeToNodeInterface: info.NodeToNodeInterface, RPCInterfaces: info.RPCInterfaces, WillLocallySealLedgerSecrets: info.WillLocallySealLedgerSecrets},
 		QuoteInfo:       info.QuoteInfo, PublicEncryptionKey: info.EncryptionPubKey, StartupSeqno: new(uint64(after)),
-		CertificateSigningRequest: info.CertificateSigningRequest, NodeData: info.NodeData, Synod: versions, KeyProof: j.KeyProof,
+		CertificateSigningRequest: info.CertificateSigningRequest, NodeData: info.NodeData, Synod: &SpokenJoins, KeyProof: j.KeyProof,
 		Statement: j.Statement, Reader: j.ReadReplica,
 	})
 	if err != nil {
@@ -149,8 +146,6 @@ func (j *Client) readResponse(resp *http.Response, text []byte) (*Response, stri
 			return nil, "", fmt.Errorf("redirected to %q, and command.join.follow_redirect is false: join through that node", resp.Header.Get("location"))
 		}
 		return nil, to.Host, nil
-	case code == http.StatusBadRequest && j.ReadReplica && bytes.Contains(text, []byte("of the join protocol")):
-		return nil, "", fmt.Errorf("%w: %s runs a release without read replicas: upgrade the service's nodes first, or remove command.join.reader", ErrRefused, resp.Request.URL.Host)
 	case code >= 400 && code < 500:
 		// CCF's test suites search for the body in the log (CCF: tests/infra/network.py).
 		return nil, "", fmt.Errorf("%w: %s responded with %s: %s", ErrRefused, resp.Request.URL.Host, resp.Status, text)

@@ -9,19 +9,9 @@ import (
 )
 
 // SpokenJoins has the supported versions of Synod's additions to CCF's join protocol. A
-// release supports its own version and the previous one, so that nodes can be upgraded one
-// by one.
-var SpokenJoins = Versions{Oldest: 1, Newest: 3}
-
-// readerJoins has the versions that a read replica supports. Version 2 adds joinRequest.Reader. A
-// service of version 1 would ignore this field, and record the node as a voter.
-var readerJoins = Versions{Oldest: 2, Newest: SpokenJoins.Newest}
-
-// joinCOSEOnly is the first version whose nodes read COSE-only signatures.
-const joinCOSEOnly = 2
-
-// joinRetention is the first version whose nodes let transactions below the horizon go.
-const joinRetention = 3
+// release supports its own version and that of the last release, so that nodes can be upgraded one
+// by one. Version 3 is new in release 0.6.0.
+var SpokenJoins = Versions{Oldest: 3, Newest: 3}
 
 // Versions is a range of versions.
 type Versions struct {

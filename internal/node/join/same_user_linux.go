@@ -43,7 +43,7 @@ func checkSameUser(id synod.NodeID) error {
 	}
 	defer syscall.Close(fd) //nolint:errcheck // nothing was written
 	if err := syscall.Connect(fd, &syscall.SockaddrUnix{Name: userSocket(id)}); err != nil {
-		return fmt.Errorf("it shows no proof, as with a node on another machine, or of 0.5.0 or earlier: %w", err)
+		return fmt.Errorf("it shows no proof, as with a node on another machine: %w", err)
 	}
 	listener, err := syscall.GetsockoptUcred(fd, syscall.SOL_SOCKET, syscall.SO_PEERCRED)
 	if err != nil {

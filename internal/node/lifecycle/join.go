@@ -73,6 +73,10 @@ func (j *Joiner) Join(ctx context.Context) error {
 	}
 	waiting := false
 	for {
+		err := j.client.Releases.Run(ctx) // the target may have been away at the start
+		if err != nil {
+			return err
+		}
 		response, next, err := j.client.AskToJoin(ctx, client, target, j.initial.Seqno)
 		switch {
 		case errors.Is(err, join.ErrRefused):

@@ -1,20 +1,6 @@
 package join
 
-import (
-	"synod"
-	"synod/internal/store/tables"
-	"synod/internal/store/tree"
-)
-
-// checkKnowsHorizon refuses a node of an earlier release once the horizon has moved. It would keep and serve what members have let go.
-func checkKnowsHorizon(state tree.State, in *joinRequest) error {
-	_, moved := state.VersionOfPreviousWrite(tables.Horizon, tables.UnitKey())
-	if !moved || in.Synod != nil && in.Synod.Newest >= joinRetention {
-		return nil
-	}
-	return synod.Errorf(400, synod.CodeInvalidInput,
-		"Members have let old transactions go, which the node's release does not support: use a newer release.")
-}
+import "synod"
 
 // checkNotPruned refuses a new node that would need transactions that are gone.
 func (a *Admission) checkNotPruned(in *joinRequest) error {
