@@ -176,7 +176,7 @@ func (s *Service) newCall(r Request, o callOptions) (*call, error) {
 		return nil, err
 	}
 	c := &call{s: s, callOptions: o, r: r}
-	c.safe = r.Method == "" || r.Method == http.MethodGet || r.Method == http.MethodHead
+	c.safe = isReading(r.Method)
 	c.r.Wait = cmp.Or(r.Wait, WaitCommitted)
 	c.key, c.retry = cmp.Or(c.key, r.Header.Get(headerKey)), cmp.Or(c.retry, r.Header.Get(headerRetry))
 	r.Header.Del(headerKey)
@@ -293,6 +293,8 @@ func (c *call) send(ctx context.Context, l link) error {
 	switch {
 	case errors.Is(err, errToken):
 		return err
+	case is[*tooOldError](err):
+		return fmt.Errorf("%w", &ConnectionError{err}) // wrapped, so that persist does not try again
 	case errors.Is(err, errNotSent), errors.Is(err, ErrTooManyRedirects), errors.Is(err, ErrNotSecure):
 		effect, err = false, &ConnectionError{err}
 	case is[*UnansweredError](err):

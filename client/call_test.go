@@ -35,8 +35,8 @@ func TestWriteTakesOneRequestAndItsReceiptVerifiesOffline(t *testing.T) {
 			t.Fatalf("got %+v, %v", res, err)
 		}
 	}
-	if got := len(n.seen("/")) - before; got != 5 {
-		t.Errorf("%d requests for 5 writes", got)
+	if got := len(n.seen("/")) - before; got != 6 || len(n.seen(pathVersion)) != 1 {
+		t.Errorf("%d requests for 5 writes, want one more, for the version", got)
 	}
 	var out int
 	if res, err := s.Read(t.Context(), "/app/read", &out); err != nil || res.Wrote || res.Receipt != nil || out != 7 {

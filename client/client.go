@@ -65,6 +65,7 @@ type Client struct {
 	retriesMax    int
 	retryAfterMax time.Duration
 	observer      func(Observation) // nil without WithObserver
+	release       *releaseCheck
 	// primaryAt is the host and port of the primary. It is set after a node did not forward
 	// a request.
 	primaryAt atomic.Pointer[string]
@@ -87,6 +88,7 @@ type options struct {
 	retryAfterMax time.Duration
 	token         func(context.Context) (string, error)
 	observer      func(Observation)
+	release       *releaseCheck // of all clients with these options
 
 	// Only for Connect:
 	needsConnect string // the name of an option that has set one of these
@@ -245,6 +247,7 @@ func newOptions(opts []Option) (*options, error) {
 		callTimeout:   DefaultCallTimeout,
 		retriesMax:    DefaultRetriesMax,
 		retryAfterMax: DefaultRetryAfterMax,
+		release:       &releaseCheck{answered: make(chan struct{})},
 	}
 	for _, opt := range opts {
 		if err := opt(o); err != nil {
@@ -292,6 +295,7 @@ func (o *options) client(base *url.URL, serviceCert []byte, web *http.Transport)
 		},
 		token:         o.token,
 		observer:      o.observer,
+		release:       o.release,
 		timeout:       o.timeout,
 		govTimeout:    o.govTimeout,
 		retriesMax:    o.retriesMax,

@@ -72,12 +72,23 @@ func newService(t *testing.T) *service {
 // serve starts a node of the service with the given behaviour.
 func (s *service) serve(h http.HandlerFunc) *httptest.Server {
 	s.t.Helper()
-	srv := httptest.NewUnstartedServer(h)
+	srv := httptest.NewUnstartedServer(withVersion(h))
 	srv.TLS = &tls.Config{Certificates: []tls.Certificate{s.node()}, ClientAuth: tls.RequestClientCert}
 	srv.Config.ErrorLog = log.New(io.Discard, "", 0) // refused handshakes are the point
 	srv.StartTLS()
 	s.t.Cleanup(srv.Close)
 	return srv
+}
+
+// withVersion responds to the client's own request before its first write.
+func withVersion(h http.HandlerFunc) http.HandlerFunc {
+	return func(w http.ResponseWriter, r *http.Request) {
+		if r.URL.Path == pathVersion {
+			reply(w, http.StatusOK, object{"ccf_version": "synod-0.6.0"})
+			return
+		}
+		h(w, r)
+	}
 }
 
 func (s *service) dial(url string, opts ...Option) *Client {

@@ -52,7 +52,7 @@ func is[E error](err error) bool {
 
 // ErrNoRoots is the error for a server that does not serve its signed roots.
 var ErrNoRoots = errors.New("the server has no GET /node/root, so its history cannot be verified: " +
-	"it is CCF, Synod 0.2.0 or older, or its interface does not accept this path. Upgrade it, or use Dial, which checks less")
+	"it is CCF, its release of Synod is too old, or its interface does not accept this path. Upgrade it, or use Dial, which checks less")
 
 // ConnectionError means that no node has served the request in time. Unless a *CommitError or a
 // *ReceiptError wraps it, the request had no effect.

@@ -324,13 +324,12 @@ const (
 )
 
 // Application returns the kind of application that a node runs: ApplicationJavaScript or
-// ApplicationNative. It is "" for nodes of earlier releases and of CCF, which do not
-// report it.
+// ApplicationNative. It is "" for nodes of CCF, which do not report it.
 func (c *Client) Application(ctx context.Context) (string, error) {
 	var out struct {
 		Application string `json:"application"`
 	}
-	if _, err := c.Get(ctx, "/node/version", &out); err != nil {
+	if _, err := c.Get(ctx, pathVersion, &out); err != nil {
 		return "", fmt.Errorf("application: %w", err)
 	}
 	return out.Application, nil

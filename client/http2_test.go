@@ -16,7 +16,7 @@ import (
 // only starts a node of the service that speaks one protocol.
 func (s *service) only(protocol string, h http.HandlerFunc) *httptest.Server {
 	s.t.Helper()
-	srv := httptest.NewUnstartedServer(h)
+	srv := httptest.NewUnstartedServer(withVersion(h))
 	srv.TLS = &tls.Config{Certificates: []tls.Certificate{s.node()}, ClientAuth: tls.RequestClientCert, NextProtos: []string{protocol}}
 	srv.EnableHTTP2 = protocol == "h2"
 	srv.Config.ErrorLog = log.New(io.Discard, "", 0)

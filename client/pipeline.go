@@ -9,6 +9,7 @@ import (
 	"net"
 	"net/http"
 	"net/url"
+	"slices"
 	"time"
 )
 
@@ -37,6 +38,16 @@ func (c *Client) Pipeline(ctx context.Context, requests []Request) (done int, er
 }
 
 func (c *Client) pipeline(ctx context.Context, requests []Request) (done int, err error) {
+	writes := slices.ContainsFunc(requests, func(r Request) bool { return !isReading(r.Method) })
+	if writes {
+		refusal, err := c.checkRelease(ctx, c.base)
+		if err != nil {
+			return 0, err
+		}
+		if refusal != nil {
+			return 0, errorOf(refusal)
+		}
+	}
 	conn, err := c.dialWriter(ctx)
 	if err != nil {
 		return 0, err

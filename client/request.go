@@ -117,6 +117,9 @@ func (e *UnansweredError) Unwrap() error { return e.Err }
 // so that they include the write. After a 503 with retry-after, which means that the
 // request had no effect, Do repeats it a limited number of times.
 //
+// Before its first request other than GET or HEAD, a client asks for the node's version. It sends no such
+// request to a node of Synod that is too old for this release.
+//
 // Do waits for the application until ctx ends, as long as the node works: see DefaultTimeout. If
 // ctx has no deadline, an attempt ends after ten minutes.
 func (c *Client) Do(ctx context.Context, r Request) (*Response, error) {
@@ -177,7 +180,7 @@ func (c *Client) follow(ctx context.Context, r Request) (*Response, error) {
 		target = at(*moved, target)
 	}
 	for range redirectsMax + 1 {
-		resp, err := c.once(ctx, r, target.String())
+		resp, err := c.onceChecked(ctx, r, target)
 		needsPrimary := err == nil && (notForwarded(resp) || r.IgnoreLocation && isRedirect(resp))
 		if needsPrimary {
 			if next := c.primary(ctx, target); next != "" && next != target.Host {
@@ -191,8 +194,7 @@ func (c *Client) follow(ctx context.Context, r Request) (*Response, error) {
 				// The primary may have changed, and the first node knows the new one.
 				c.primaryAt.CompareAndSwap(moved, nil)
 				moved = nil
-				reads := r.Method == "" || r.Method == http.MethodGet || r.Method == http.MethodHead
-				if err == nil || reads || errors.Is(err, errNotSent) {
+				if err == nil || isReading(r.Method) || errors.Is(err, errNotSent) {
 					target = first
 					continue
 				}
@@ -305,6 +307,17 @@ func (c *Client) newRequest(ctx context.Context, r Request, target string) (*htt
 	return req, nil
 }
 
+// onceChecked is once for a request that may write.
+func (c *Client) onceChecked(ctx context.Context, r Request, target *url.URL) (*Response, error) {
+	if !isReading(r.Method) {
+		refusal, err := c.checkRelease(ctx, target)
+		if refusal != nil || err != nil {
+			return refusal, err
+		}
+	}
+	return c.once(ctx, r, target.String())
+}
+
 func (c *Client) once(ctx context.Context, r Request, target string) (*Response, error) {
 	method := cmp.Or(r.Method, http.MethodGet)
 	ctx, trace, cancel := c.limitAttempt(ctx, r.Path, c.attemptTimeout(method, r.Path)+c.uploadTime(r))
@@ -326,6 +339,9 @@ func (c *Client) once(ctx context.Context, r Request, target string) (*Response,
 	resp, err := readResponse(response, method, target, r.BodyMax)
 	if err != nil {
 		return nil, err
+	}
+	if r.Path == pathVersion && resp.Status == http.StatusOK {
+		_ = c.release.judge(req.URL, resp.Body) // this saves the first write a request; a read is never refused
 	}
 	c.observe(r.Path, resp.TxID, resp.TxStatus == synod.TxCommitted)
 	return resp, nil

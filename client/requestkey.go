@@ -14,7 +14,7 @@ const headerRequestKey = "x-synod-request-key"
 var errOtherRequest = errors.New("the response belongs to another request")
 
 // checkRequestKey refuses a response that names another request than the one with the header sent.
-// Nodes of 0.3.0 and older name none.
+// Nodes of CCF name none.
 func checkRequestKey(sent http.Header, response *http.Response) error {
 	named := response.Header.Get(headerRequestKey)
 	if named == "" {

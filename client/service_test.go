@@ -87,7 +87,7 @@ func TestConnectExplainsWhatItCannotUse(t *testing.T) {
 	n.lieInTurn("/node/attestations/self", refusing(503, synod.CodeNodeBusy))
 	n.lie("/node/root", refusing(404, synod.CodeResourceNotFound))
 	if _, err := Connect(t.Context(), n.URL, n.pin()); !errors.Is(err, ErrNoRoots) {
-		t.Errorf("an older release: %v", err)
+		t.Errorf("a node of CCF: %v", err)
 	}
 	if _, err := Connect(t.Context(), n.URL); !errors.Is(err, ErrNoServiceCertificate) {
 		t.Errorf("nothing to trust: %v", err)

@@ -120,8 +120,7 @@ func (s *Service) proveAll(ctx context.Context, l link, known *receipt.SignedRoo
 	return nil
 }
 
-// consistencies fetches the proofs from several sizes to a larger one. Nodes up to 0.4.0 send only the first.
-// What cannot be read is left out.
+// consistencies fetches the proofs from several sizes to a larger one. What cannot be read is left out.
 func (l link) consistencies(ctx context.Context, from []synod.SeqNo, to synod.SeqNo) (map[synod.SeqNo]receipt.ConsistencyProof, error) {
 	if len(from) == 0 {
 		return nil, nil

@@ -52,7 +52,7 @@ func TestConcurrentWritesShareOneRequestForProofs(t *testing.T) {
 		requests int
 	}{
 		"honest": {nil, 2},
-		"release 0.4.0": {func(w http.ResponseWriter, r *http.Request, l *fakeledger.Ledger) {
+		"a node withholds proofs": {func(w http.ResponseWriter, r *http.Request, l *fakeledger.Ledger) {
 			query := r.URL.Query()
 			query.Del("also")
 			r.URL.RawQuery = query.Encode()

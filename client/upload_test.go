@@ -18,6 +18,9 @@ import (
 type lateNode struct{}
 
 func (lateNode) RoundTrip(r *http.Request) (*http.Response, error) {
+	if r.URL.Path == pathVersion {
+		return &http.Response{StatusCode: http.StatusNotFound, Body: http.NoBody}, nil
+	}
 	err := ctxtime.Sleep(r.Context(), 20*time.Second)
 	if err != nil {
 		return nil, err
