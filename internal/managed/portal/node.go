@@ -13,6 +13,7 @@ import (
 
 	"synod"
 	"synod/client"
+	"synod/internal/base/oldest"
 	"synod/internal/managed/model"
 )
 
@@ -109,6 +110,10 @@ func (p *Portal) pass(w http.ResponseWriter, r *http.Request, n model.Network, o
 	}
 	if unanswered := new(client.UnansweredError); out.Method == http.MethodPost && errors.As(err, &unanswered) {
 		return "", &problem{http.StatusGatewayTimeout, "NotAnswered", "The node at " + address + " did not respond. The service may have processed the message. Check the result before you send it again."}
+	}
+	old, isOld := errors.AsType[*oldest.Error](err)
+	if isOld {
+		return "", &problem{http.StatusConflict, "NodeTooOld", "Nothing was sent: " + old.Error() + ". To go on, " + oldest.Advice + "."}
 	}
 	if err != nil && !errors.As(err, &refused) || resp == nil {
 		return "", &problem{http.StatusBadGateway, "NodeUnreachable", "Cannot reach the node at " + address + ": it does not respond, or it belongs to another service."}

@@ -294,6 +294,22 @@ func TestViewsHoldNoSecret(t *testing.T) {
 
 // What passes to a node is what members sign and what anybody may read;
 // nothing of the session goes with it.
+func TestNodeProxyPassesNoWriteToAnOldNode(t *testing.T) {
+	s := newService(t, func(w http.ResponseWriter, r *http.Request) {
+		if r.Method != http.MethodGet {
+			t.Errorf("the old node got %s %s", r.Method, r.URL)
+		}
+		_, _ = io.WriteString(w, `{"ccf_version": "synod-0.5.0"}`)
+	})
+	cookie := s.signIn()
+	const to = "/portal/v1/networks/net-1/node/primary/gov/members/proposals"
+	s.want(http.StatusOK, "GET", to, "", "Cookie", cookie)
+	text := s.want(http.StatusConflict, "POST", to+":create", "signed", "Cookie", cookie, "Origin", s.url, "Content-Type", "application/cose")
+	if !strings.Contains(text, "upgrade the service to 0.6.0 first") {
+		t.Errorf("got %s, want the advice to upgrade", text)
+	}
+}
+
 func TestNodeProxyPassesNoSessionData(t *testing.T) {
 	s := newService(t, func(w http.ResponseWriter, r *http.Request) {
 		if strings.HasSuffix(r.URL.Path, "/absent") {
