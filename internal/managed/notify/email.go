@@ -1,22 +1,19 @@
 package notify
 
 import (
-	"bufio"
-	"bytes"
 	"context"
 	"crypto/rand"
 	"crypto/tls"
 	"errors"
 	"fmt"
-	"io"
-	"mime"
-	"mime/quotedprintable"
 	"net"
 	"net/mail"
-	"net/smtp"
 	"net/textproto"
 	"strings"
 	"time"
+
+	gomail "github.com/wneessen/go-mail"
+	"github.com/wneessen/go-mail/smtp"
 
 	"synod/internal/base/redact"
 )
@@ -116,13 +113,19 @@ func (m *Mail) send(ctx context.Context, g Guard, to []string, note Notification
 	}
 	ctx, cancel := context.WithTimeout(ctx, mailTimeout)
 	defer cancel()
-	if err := m.deliver(ctx, g, to, message(m.From, to, note)); err != nil {
+	msg, err := message(m.From, to, note)
+	if err == nil {
+		err = m.deliver(ctx, g, msg)
+	}
+	if err != nil {
 		return fmt.Errorf("e-mail: %w", err)
 	}
 	return nil
 }
 
-func (m *Mail) deliver(ctx context.Context, g Guard, to []string, text []byte) error {
+// deliver takes the steps of SMTP one by one. The library's DialAndSend sends to nobody if the server refuses
+// one recipient, and would sign in with NTLM or CRAM-MD5 where a server offers these.
+func (m *Mail) deliver(ctx context.Context, g Guard, msg *gomail.Msg) error {
 	host, _, err := net.SplitHostPort(m.Server)
 	if err != nil {
 		return err
@@ -145,8 +148,9 @@ func (m *Mail) deliver(ctx context.Context, g Guard, to []string, text []byte) e
 		return err
 	}
 	defer c.Close()
-	if err := greet(c, domainOf(m.From)); err != nil {
-		return err
+	domain := domainOf(m.From) // Google's relay refuses the default, localhost
+	if err := c.Hello(domain); err != nil {
+		return fmt.Errorf("greet the server with the sender's domain, %s: %w", domain, err)
 	}
 	if m.Security == "" || m.Security == securityStartTLS {
 		if err := c.StartTLS(config); err != nil {
@@ -156,32 +160,24 @@ func (m *Mail) deliver(ctx context.Context, g Guard, to []string, text []byte) e
 	if err := m.signIn(ctx, g, c, host); err != nil {
 		return err
 	}
-	return submit(c, m.From, to, text)
+	return submit(c, msg)
 }
 
 func domainOf(address string) string { return address[strings.LastIndexByte(address, '@')+1:] }
-
-// greet sends EHLO with a name. Google's relay refuses net/smtp's default, localhost.
-func greet(c *smtp.Client, name string) error {
-	// After a refusal net/smtp tries HELO, and returns only that error: often a closed connection.
-	var heard strings.Builder
-	direct := c.Text.R
-	c.Text.R = bufio.NewReader(io.TeeReader(direct, &heard))
-	err := c.Hello(name)
-	c.Text.R = direct
-	if first, _, _ := strings.Cut(heard.String(), "\r\n"); err != nil && first != "" {
-		return fmt.Errorf("the server refused the greeting with the sender's domain, EHLO %s: %.200q", name, first)
-	} else if err != nil {
-		return fmt.Errorf("greet the server: %w", err)
-	}
-	return nil
-}
 
 // errSomeRefused means that the other recipients have the e-mail, so it must not be sent again.
 var errSomeRefused = errors.New("delivered, except to the addresses that the server refuses")
 
 // submit sends an e-mail to the recipients that exist: one who has left must not silence all alerts.
-func submit(c *smtp.Client, from string, to []string, text []byte) error {
+func submit(c *smtp.Client, msg *gomail.Msg) error {
+	from, err := msg.GetSender(false)
+	if err != nil {
+		return err
+	}
+	to, err := msg.GetRecipients()
+	if err != nil {
+		return err
+	}
 	if err := c.Mail(from); err != nil {
 		return err
 	}
@@ -189,7 +185,7 @@ func submit(c *smtp.Client, from string, to []string, text []byte) error {
 	for _, address := range to {
 		err := c.Rcpt(address)
 		if response, ok := errors.AsType[*textproto.Error](err); ok && response.Code/100 == 5 && len(refused) < len(to)-1 {
-			refused = append(refused, address)
+			refused = append(refused, strings.Trim(address, "<>"))
 		} else if err != nil {
 			return err
 		}
@@ -198,7 +194,7 @@ func submit(c *smtp.Client, from string, to []string, text []byte) error {
 	if err != nil {
 		return err
 	}
-	if _, err := w.Write(text); err != nil {
+	if _, err := msg.WriteTo(w); err != nil {
 		return err
 	}
 	if err := w.Close(); err != nil {
@@ -214,31 +210,20 @@ func submit(c *smtp.Client, from string, to []string, text []byte) error {
 	return nil
 }
 
-// message returns a notification in the format of RFC 5322.
-func message(from string, to []string, note Notification) []byte {
-	var b bytes.Buffer
+// message returns a notification as an e-mail.
+func message(from string, to []string, note Notification) (*gomail.Msg, error) {
 	subject := note.subject()
-	header := func(name, value string) { fmt.Fprintf(&b, "%s: %s\r\n", name, value) }
-	// Servers refuse lines of more than 998 bytes.
-	header("From", from)
-	header("To", strings.Join(to, ",\r\n "))
-	text := strings.ReplaceAll(subject, "=?", "= ?") // mail clients would decode an encoded word in a user's text
-	header("Subject", strings.ReplaceAll(mime.QEncoding.Encode("utf-8", fmt.Sprintf("%.250s", text)), "?= =?", "?=\r\n =?"))
-	header("Date", time.Now().Format(time.RFC1123Z))
-	header("Message-ID", "<"+rand.Text()+"@"+domainOf(from)+">")
-	header("Auto-Submitted", "auto-generated")
-	header("MIME-Version", "1.0")
-	header("Content-Type", "text/plain; charset=utf-8")
-	header("Content-Transfer-Encoding", "quoted-printable")
-	b.WriteString("\r\n")
 	lines := []string{subject, "", note.Text, "", note.At.UTC().Format("2 Jan 2006, 15:04:05 UTC")}
 	if note.Link != "" {
 		lines = append(lines, note.Link)
 	}
-	q := quotedprintable.NewWriter(&b)
-	_, _ = q.Write([]byte(strings.Join(lines, "\r\n") + "\r\n")) // a buffer takes everything
-	_ = q.Close()
-	return b.Bytes()
+	msg := gomail.NewMsg(gomail.WithNoDefaultUserAgent())
+	// Mail clients would decode an encoded word in a user's text. Servers refuse lines of more than 998 bytes.
+	msg.Subject(fmt.Sprintf("%.250s", strings.ReplaceAll(subject, "=?", "= ?")))
+	msg.SetMessageIDWithValue(rand.Text() + "@" + domainOf(from))
+	msg.SetGenHeader("Auto-Submitted", "auto-generated")
+	msg.SetBodyString(gomail.TypeTextPlain, strings.Join(lines, "\r\n")+"\r\n")
+	return msg, errors.Join(msg.From(from), msg.To(to...))
 }
 
 // oneLine replaces control characters, which could begin another header.

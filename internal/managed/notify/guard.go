@@ -179,13 +179,15 @@ func (g Guard) do(req *http.Request) (*http.Response, error) {
 		return nil, err
 	}
 	t.DisableKeepAlives = true // the transport serves one request
-	web := &http.Client{Transport: t, CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}
+	web := &http.Client{Transport: t, CheckRedirect: noRedirect}
 	resp, err := web.Do(req) //nolint:gosec // the transport checks each address that it dials
 	if at, ok := errors.AsType[*url.Error](err); ok {
 		err = at.Err
 	}
 	return resp, err
 }
+
+func noRedirect(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }
 
 // transport returns the transport for a request to a URL that the guard allows.
 func (g Guard) transport(ctx context.Context, to *url.URL) (*http.Transport, error) {

@@ -22,6 +22,7 @@ import (
 
 	_ "modernc.org/sqlite" // the store's driver
 
+	"synod/internal/lab/testkit"
 	"synod/internal/managed/model"
 	"synod/internal/net/webhook"
 )
@@ -233,16 +234,18 @@ func TestEmailReachesAllRecipients(t *testing.T) {
 		t.Error(err)
 	}
 	text := <-got
-	for _, want := range []string{"RCPT TO:<a@example.com>", "RCPT TO:<b@example.com>", "Subject: Test of the notification channel us", "https://synod.example/alerts"} {
+	for _, want := range []string{"MAIL FROM:<synod@example.com>", "RCPT TO:<a@example.com>", "RCPT TO:<b@example.com>", "Subject: Test of the notification channel us", "https://synod.example/alerts"} {
 		if !strings.Contains(text, want) {
 			t.Errorf("%q is missing in %s", want, text)
 		}
 	}
-	if text := message("a@x", []string{"b@x"}, Notification{Title: "=?utf-8?q?x?="}); !bytes.Contains(text, []byte("Subject: = ?utf-8?q?x?=\r\n")) {
-		t.Errorf("got %s, want a subject that no mail client decodes", text)
-	}
-	if text := message("a@x", []string{"b@x"}, Notification{Title: "x\r\nBcc: c@x", Network: "n"}); bytes.Contains(text, []byte("\nBcc")) {
-		t.Errorf("got %s, want no header Bcc", text)
+	for title, want := range map[string]string{"=?utf-8?q?x?=": "Subject: = ?utf-8?q?x?=\r\n", "x\r\nBcc: c@x": "Subject: x  Bcc: c@x\r\n"} {
+		var text bytes.Buffer
+		msg := testkit.Must(message("a@x", []string{"b@x"}, Notification{Title: title}))
+		testkit.Must(msg.WriteTo(&text))
+		if !strings.Contains(text.String(), want) || strings.Contains(text.String(), "\nBcc") {
+			t.Errorf("got %s, want no header Bcc, and a subject that no mail client decodes: %q", &text, want)
+		}
 	}
 }
 

@@ -13,6 +13,7 @@ import (
 	"net/netip"
 	"net/textproto"
 	"net/url"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -84,9 +85,13 @@ func hostedMail(l net.Listener, config *tls.Config, mechanisms string) (message 
 
 func TestMailSignsInAsTheServerOffers(t *testing.T) {
 	tokens := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		w.Header().Set("Content-Type", "application/json")
 		switch form := r.PostFormValue; {
+		case r.URL.Path == "/moved":
+			http.Redirect(w, r, "/", http.StatusTemporaryRedirect)
 		case form("client_id") != "app" || form("client_secret") != "right":
-			http.Error(w, `{"error":"invalid_client","error_description":"s3cret is wrong"}`, http.StatusUnauthorized)
+			w.WriteHeader(http.StatusUnauthorized)
+			fmt.Fprint(w, `{"error":"invalid_client","error_description":"s3cret is wrong"}`)
 		case form("grant_type") == "client_credentials" && form("scope") == "mail", form("grant_type") == "refresh_token" && form("refresh_token") == "consent":
 			fmt.Fprint(w, `{"access_token":"good"}`)
 		default:
@@ -101,22 +106,30 @@ func TestMailSignsInAsTheServerOffers(t *testing.T) {
 	}
 	const microsoft, google = "LOGIN XOAUTH2", "LOGIN PLAIN XOAUTH2 PLAIN-CLIENTTOKEN OAUTHBEARER"
 	password := Mail{User: "ann", Password: "right"}
+	headers := regexp.MustCompile(`(?s)Auto-Submitted: auto-generated\n.*Message-ID: <\w+@example\.com>\n`)
+	moved := oauth("right", "mail", "")
+	moved.OAuth.TokenURL += "/moved"
+	unencrypted := oauth("right", "mail", "")
+	unencrypted.Security = securityNone
 	for name, c := range map[string]struct {
 		offers string
 		mail   Mail
 		says   string // "": delivered
 	}{
-		"Microsoft, password": {microsoft, password, ""},
-		"Microsoft, OAuth":    {microsoft, oauth("right", "mail", ""), ""},
-		"Google, password":    {google, password, ""},
-		"Google, OAuth":       {google, oauth("right", "", "consent"), ""},
-		"wrong password":      {microsoft, Mail{User: "ann", Password: "s3cret"}, "sign in as ann: 535"},
-		"wrong secret":        {microsoft, oauth("s3cret", "mail", ""), "status 401 (invalid_client)"},
-		"refused token":       {google, oauth("right", "other", ""), "sign in as synod@example.com: 535"},
-		"no passwords":        {"XOAUTH2", password, "set notifications.email.oauth"},
-		"no OAuth":            {"PLAIN", oauth("right", "mail", ""), "use a password"},
-		"refused greeting":    {google, Mail{From: "synod@localhost"}, "EHLO localhost: \"421 4.7.0"},
-		"spam":                {google, password, "not sent again"},
+		"Microsoft, password":  {microsoft, password, ""},
+		"Microsoft, OAuth":     {microsoft, oauth("right", "mail", ""), ""},
+		"Google, password":     {google, password, ""},
+		"Google, OAuth":        {google, oauth("right", "", "consent"), ""},
+		"wrong password":       {microsoft, Mail{User: "ann", Password: "s3cret"}, "sign in as ann: 535"},
+		"wrong secret":         {microsoft, oauth("s3cret", "mail", ""), "status 401 (invalid_client)"},
+		"refused token":        {google, oauth("right", "other", ""), "sign in as synod@example.com: 535"},
+		"no passwords":         {"XOAUTH2", password, "set notifications.email.oauth"},
+		"no OAuth":             {"PLAIN", oauth("right", "mail", ""), "use a password"},
+		"refused greeting":     {google, Mail{From: "synod@localhost"}, "4.7.0 Try again later"},
+		"only weak mechanisms": {"CRAM-MD5 NTLM", password, "PLAIN or LOGIN"},
+		"redirected secret":    {google, moved, "status 307"},
+		"no encryption":        {google, unencrypted, "not encrypted"},
+		"spam":                 {google, password, "not sent again"},
 	} {
 		l, err := net.Listen("tcp", "127.0.0.1:0")
 		if err != nil {
@@ -130,8 +143,11 @@ func TestMailSignsInAsTheServerOffers(t *testing.T) {
 		err = c.mail.send(t.Context(), g, []string{"ops@example.com"}, Notification{Title: name})
 		_ = l.Close()
 		message := <-got
-		if c.says == "" && (err != nil || !strings.Contains(message, "@example.com>\nAuto-Submitted")) {
-			t.Errorf("%s: got %v and %q, want an e-mail with a Message-ID of example.com", name, err, message)
+		if c.says == "" && (err != nil || !headers.MatchString(message)) {
+			t.Errorf("%s: got %v and %q, want an automatic e-mail with a Message-ID of example.com", name, err, message)
+		}
+		if c.says != "" && message != "" {
+			t.Errorf("%s: the server took %q", name, message)
 		}
 		if text := fmt.Sprint(err); !strings.Contains(text, c.says) || strings.Contains(text, "s3cret") {
 			t.Errorf("%s: got %v, want %q and no secret", name, err, c.says)
