@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"reflect"
 	"slices"
 	"strconv"
@@ -76,7 +77,8 @@ func parseRequest(text []byte, out *networkResource) (err error) {
 	return err
 }
 
-// fromYAML converts one YAML document to JSON for a value of type t.
+// fromYAML converts one YAML document to JSON for a value of type t. sigs.k8s.io/yaml would silently change
+// values, even where text is wanted: no becomes false, 007 becomes 7, and the release 1.10 becomes 1.1.
 func fromYAML(text []byte, t reflect.Type) ([]byte, error) {
 	var document yaml.Node
 	dec := yaml.NewDecoder(bytes.NewReader(text))
@@ -130,52 +132,26 @@ func yamlValue(n *yaml.Node, t reflect.Type, left *int) (any, error) {
 }
 
 func yamlObject(n *yaml.Node, t reflect.Type, left *int) (map[string]any, error) {
-	object, lines := map[string]any{}, map[string]int{}
 	for pair := range slices.Chunk(n.Content, 2) {
-		key, value := pair[0], pair[1]
-		if key.Kind != yaml.ScalarNode {
-			return nil, fmt.Errorf("line %d: a key must be text", key.Line)
+		if pair[0].ShortTag() != "!!merge" {
+			pair[0].Tag = "!!str" // Decode would drop the key null
 		}
-		inner, name := textfile.Inner(t, key.Value)
-		if first, twice := lines[name]; twice {
-			return nil, fmt.Errorf("line %d: key %q appears twice, first in line %d: remove one", key.Line, key.Value, first)
-		}
-		lines[name] = key.Line
-		var err error
-		if key.ShortTag() == "!!merge" {
-			err = yamlMerge(object, value, t, left)
-		} else {
-			object[name], err = yamlValue(value, inner, left)
-		}
+	}
+	var values map[string]yaml.Node
+	err := n.Decode(&values) // refuses a key that appears twice, and follows <<
+	if err != nil {
+		return nil, err
+	}
+	object := map[string]any{}
+	for _, key := range slices.Sorted(maps.Keys(values)) { // so that a file always gives the same error
+		value := values[key]
+		inner, _ := textfile.Inner(t, key)
+		object[key], err = yamlValue(&value, inner, left)
 		if err != nil {
 			return nil, err
 		}
 	}
 	return object, nil
-}
-
-// yamlMerge adds the keys of <<, an object or a list of objects, that an object does not have.
-func yamlMerge(object map[string]any, from *yaml.Node, t reflect.Type, left *int) error {
-	sources := []*yaml.Node{from}
-	if from.Kind == yaml.SequenceNode {
-		sources = from.Content
-	}
-	for _, source := range sources {
-		v, err := yamlValue(source, t, left)
-		if err != nil {
-			return err
-		}
-		more, ok := v.(map[string]any)
-		if !ok {
-			return fmt.Errorf("line %d: << needs keys with values", source.Line)
-		}
-		for key, value := range more {
-			if _, has := object[key]; !has {
-				object[key] = value
-			}
-		}
-	}
-	return nil
 }
 
 // yamlScalar keeps a value as it was typed. It is a number only where no text is wanted, and if it
