@@ -120,7 +120,7 @@ func TestStatusOffersTheThresholdOnce(t *testing.T) {
 	s := openKeptService(t, "virtual", constitutions.Default())
 	const warning = "One recovery share is enough"
 	s.pass("set_recovery_threshold --arg recovery_threshold=1")
-	s.run(0, "status --json --as m0", `(?s)"warnings": \[\s+"`+warning+`.*"kind": "remedy"`)
+	s.run(0, "status -o json --as m0", `(?s)"warnings": \[\s+"`+warning+`.*"kind": "remedy"`)
 	found := s.run(0, "status --as m0", `(?s)^.*Waiting for you:\n  `+warning+`[^\n]*\n    synod ([^\n]*)\n.*$`)
 	if strings.Count(found[0], warning) != 1 {
 		t.Errorf("the warning is said twice:\n%s", found[0])

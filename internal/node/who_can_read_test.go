@@ -193,9 +193,6 @@ func TestWhoCanReadCountsEarlierSharesOfTheSameSecret(t *testing.T) {
 
 	next := s.recover(false)
 	next.reopen()
-	if !strings.Contains(ask.FirstConstitution(t.Context(), next.dial(next.user)), "set_member") {
-		t.Error("the recovered service does not tell its first constitution")
-	}
 	next.wantReadersText("3 parties together", "One party alone can open earlier data")
 	next.pass(threshold(2))
 	next.pass(threshold(3))

@@ -13,7 +13,6 @@ import (
 	"synod/internal/consortium/margins"
 	"synod/internal/consortium/todo"
 	"synod/internal/member/candidate"
-	"synod/internal/member/upgrades"
 )
 
 // The values of report.Health.
@@ -53,7 +52,6 @@ type report struct {
 	Waiting  []task              `json:"waiting"`
 	Unknown  []gap               `json:"unknown"`
 
-	UpgradeSteps   []upgrades.Step  `json:"upgrade_steps"`
 	MissingHistory *history.Gap     `json:"missing_history,omitempty"`
 	Retention      *history.Erasure `json:"retention,omitempty"`
 
@@ -98,7 +96,6 @@ func (r *report) text() string {
 		}
 		lines = append(lines, "    "+t.Command)
 	}
-	lines = append(lines, r.upgradeLines()...)
 	if len(r.Unknown) > 0 {
 		lines = append(lines, "", "Could not find out:")
 	}

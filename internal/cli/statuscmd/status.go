@@ -28,7 +28,6 @@ Where they apply, the command also shows:
   - users and token issuers whose credentials expire within 30 days
   - a managed network's backups, and what happens after a reboot, as reported by
     the server and not verified
-  - the steps that an upgrade requires, as far as the command can see them
   - that no node has the ledger's earlier entries
   - after a vote for retention, the date before which deleted rows are on no node
   - the seats, whether one party alone can stop the service, and whether the
@@ -66,7 +65,7 @@ type survey struct {
 func New(env *command.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use: "status", Short: "Show the service's health, and what waits for you", Long: help,
-		Example: "  synod status\n  synod status --context bank --json", Args: command.Args(cobra.NoArgs),
+		Example: "  synod status\n  synod status --context bank -o json", Args: command.Args(cobra.NoArgs),
 	}
 	p := command.NewPrinter(env, c)
 	s := &survey{env: env, cmd: c, conn: command.NewConn(env, c)}
@@ -75,7 +74,6 @@ func New(env *command.Env) *cobra.Command {
 	f := c.Flags()
 	f.Lookup("timeout").Usage = "time limit"
 	f.StringArrayVar(&s.as, "as", nil, "show what waits for the member with this key; may be repeated")
-	asJSON := f.Bool("json", false, "the same as -o json")
 	quiet := f.BoolP("quiet", "q", false, "print only the IDs of the proposals that wait for your vote")
 	c.RunE = func(cmd *cobra.Command, _ []string) error {
 		if !s.conn.Given() {
@@ -86,10 +84,10 @@ func New(env *command.Env) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		s.showsNews = !*quiet || *asJSON || p.WantsJSON()
+		s.showsNews = !*quiet || p.WantsJSON()
 		err = s.run(cmd.Context())
 		switch {
-		case *asJSON || p.WantsJSON():
+		case p.WantsJSON():
 			return cmp.Or(p.JSON(s.report), err)
 		case *quiet:
 			return cmp.Or(err, s.report.printProposals(p.Out))
@@ -171,7 +169,6 @@ func (s *survey) askService(parent context.Context) error {
 	}
 	s.read(ctx, "history", s.readHistory)
 	s.read(ctx, "retention", s.readRetention)
-	s.read(ctx, "upgrade steps", s.readUpgradeSteps)
 	s.note("changes", s.readNews(ctx)) // late, because after months the node has much ledger to read
 	// The news may have used up the time.
 	last, stopLast := command.WithTimeout(parent, s.conn.Timeout/10)

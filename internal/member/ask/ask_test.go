@@ -2,7 +2,6 @@ package ask
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"net/http"
@@ -12,14 +11,13 @@ import (
 	"time"
 
 	"synod/client"
-	"synod/internal/consortium/readers"
 	"synod/internal/crypto/identity"
 	"synod/internal/lab/testkit"
 	"synod/internal/store/tables"
 )
 
-// dialHistory returns a client of a node whose history has some constitutions, and then does not go on.
-func dialHistory(t *testing.T, firstSeqNo int, constitutions ...string) *client.Client {
+// dialSilent returns a client of a node whose feed begins, and has no event.
+func dialSilent(t *testing.T) *client.Client {
 	t.Helper()
 	node := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.Path != "/node/changes" {
@@ -27,11 +25,6 @@ func dialHistory(t *testing.T, firstSeqNo int, constitutions ...string) *client.
 			return
 		}
 		w.Header().Set("content-type", "text/event-stream")
-		for i, text := range constitutions {
-			write := readers.Write{Map: tables.Constitution, Key: tables.UnitKey(), Value: testkit.Must(json.Marshal(text))}
-			data := testkit.Must(json.Marshal(map[string]any{"writes": []readers.Write{write}}))
-			_, _ = fmt.Fprintf(w, "id: 2.%d\ndata: %s\n\n", firstSeqNo+i, data)
-		}
 		_ = http.NewResponseController(w).Flush()
 		<-r.Context().Done()
 	}))
@@ -41,21 +34,11 @@ func dialHistory(t *testing.T, firstSeqNo int, constitutions ...string) *client.
 	return c
 }
 
-func TestFirstConstitutionIsThatOfTheFirstTransaction(t *testing.T) {
-	t.Parallel()
-	for seqno, want := range map[int]string{1: "first", 7: ""} {
-		got := FirstConstitution(t.Context(), dialHistory(t, seqno, "first", "later"))
-		if got != want {
-			t.Errorf("history from %d: got %q, want %q", seqno, got, want)
-		}
-	}
-}
-
 func TestErrorDoesNotNameALimitThatWasNotReached(t *testing.T) {
 	t.Parallel()
 	ctx, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
 	defer cancel()
-	_, err := history(ctx, dialHistory(t, 1), 9)
+	_, err := history(ctx, dialSilent(t), 9)
 	if err == nil || !strings.Contains(err.Error(), "did not send its history") || strings.Contains(err.Error(), "1m0s") {
 		t.Errorf("got %v, want a timeout that is not the minute", err)
 	}
