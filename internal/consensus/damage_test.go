@@ -194,7 +194,7 @@ func (w *writer) appendOf(from, to uint64) *pb.Message {
 	})
 }
 
-// TestInvalidEntryIsDropped: a primary of 0.2.0 sends what it finds on its disk. The receiver
+// TestInvalidEntryIsDropped: a faulty primary sends what it finds on its disk. The receiver
 // takes the entries before the invalid one, and later the true one.
 func TestInvalidEntryIsDropped(t *testing.T) {
 	leader := newWriter(t, 1, 1, nil)

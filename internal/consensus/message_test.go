@@ -7,7 +7,7 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-// The library, which earlier releases use, and DecodeMessage accept the same bytes as the same message.
+// The library and DecodeMessage accept the same bytes as the same message.
 func FuzzDecodeMessage(f *testing.F) {
 	many := &pb.Message{Type: pb.MsgApp.Enum(), To: new(uint64(1 << 63)), Commit: new(uint64(7)), Context: []byte("c")}
 	for i := range uint64(batchMax + 3) {

@@ -16,7 +16,7 @@ import (
 // could lead in one view, and repeat IVs. So whoever says that an entry is committed or stored proves
 // that it knows the ledger secret in use after that entry.
 
-// messageProof is the number of the field that we add to raft's messages. Earlier releases ignore it.
+// messageProof is the number of the field that we add to raft's messages.
 const messageProof protowire.Number = 1000
 
 // distrustsPeers reports whether this node defends itself against former nodes, as it does on
@@ -99,7 +99,8 @@ func (r *Replica) admitLeader(m *pb.Message) bool {
 	if m.GetType() == pb.MsgHeartbeat && !r.ordersAt(synod.TxID{View: synod.View(m.GetTerm()), SeqNo: commit}) {
 		commit = 0
 	}
-	// The leader may run 0.2.0, and the entry that trusts it may still be on its way.
+	// A leader has no proof for entries whose secrets it lacks, as during a recovery. Such a commit counts only
+	// where CheckProof needs none.
 	if len(proofIn(m)) == 0 {
 		if m.GetType() == pb.MsgApp { // raft must commit the very entry that is checked here
 			commit = min(commit, synod.SeqNo(m.GetIndex()))

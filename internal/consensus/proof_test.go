@@ -122,7 +122,6 @@ func stepAndCheck(t *testing.T, n *member, check func(), messages ...*pb.Message
 	}
 }
 
-// A node that is behind may not have the entry yet that trusts its leader of 0.2.0.
 func TestNodeOutlivesLeaderWithoutProofs(t *testing.T) {
 	g, leader, follower, seqno := uncommitted(t)
 	before, view := follower.Committed(), uint64(leader.Role().View)
@@ -148,7 +147,7 @@ func TestNodeOutlivesRepeatedAppendWithoutProof(t *testing.T) {
 	stepAndCheck(t, follower, func() {
 		check := follower.cfg.CheckProof
 		follower.cfg.CheckProof = func(from uint64, at synod.SeqNo, proof []byte) bool {
-			return uint64(at) >= seqno && len(proof) == 0 || check(from, at, proof) // a node of 0.2.0 has the last secret
+			return uint64(at) >= seqno && len(proof) == 0 || check(from, at, proof) // as for a retired node at the rekey that leaves it out
 		}
 	})
 	stepAndCheck(t, follower, func() {

@@ -2,7 +2,7 @@
 // I/O, or decides whom to believe: a decoded response is only the service's word.
 //
 // A field of the wrong type fails the whole response, so all callers agree on whether it is valid. A missing field is
-// zero, because CCF and earlier releases lack some. What members choose freely stays raw JSON, so that no member can
+// zero, because CCF and the last release lack some. What members choose freely stays raw JSON, so that no member can
 // make a list unreadable.
 //
 // WebAssembly links this package, so it must not import net/http. The node has its own types, in node/gov.

@@ -29,7 +29,7 @@ const (
 	PathJoinPolicy   = prefix + ResourceJoinPolicy + suffix
 	PathProposals    = prefix + ResourceProposals + suffix
 	PathSuccessions  = prefix + "service/successions" + suffix
-	PathKeepers      = prefix + "service/keepers" + suffix // nodes up to 0.3.0 respond with 404
+	PathKeepers      = prefix + "service/keepers" + suffix
 )
 
 // Path returns the whole path of a resource below /gov, which may have a query.

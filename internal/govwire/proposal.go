@@ -12,7 +12,7 @@ type Proposal struct {
 	ID           string                            `json:"proposalId"`
 	State        tables.ProposalState              `json:"proposalState"`
 	BallotCount  *int                              `json:"ballotCount"`
-	Voters       []synod.MemberID                  `json:"ballotSubmitters"` // nodes of 0.1.0 do not list them
+	Voters       []synod.MemberID                  `json:"ballotSubmitters"` // missing if there is no ballot
 	FinalVotes   map[synod.MemberID]bool           `json:"finalVotes"`
 	VoteFailures map[synod.MemberID]tables.Failure `json:"voteFailures"`
 }

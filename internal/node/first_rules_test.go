@@ -1,7 +1,6 @@
 package node_test
 
 import (
-	"bytes"
 	"encoding/json"
 	"os"
 	"strings"
@@ -13,7 +12,6 @@ import (
 	"synod/internal/lab/testkit"
 	"synod/internal/lab/testkit/preparedkeys"
 	"synod/internal/lab/testkit/tier"
-	"synod/internal/store/secrets"
 	"synod/internal/store/tables"
 )
 
@@ -55,7 +53,7 @@ func TestProposalPairsNoEvidenceWithTheHostsKey(t *testing.T) {
 	t.Parallel()
 	s := openOn(t, allowedGuest(t))
 	s.governWith(writesAll)
-	hostsKey, public, err := preparedkeys.Of(t).Next()
+	_, public, err := preparedkeys.Of(t).Next()
 	testkit.NoError(t, err)
 	attested := newApplicant(t)
 	attested.proving(t, allowedGuest(t))
@@ -85,10 +83,8 @@ func TestProposalPairsNoEvidenceWithTheHostsKey(t *testing.T) {
 	s.allCommitted()
 	var sent tables.LedgerSecretsForNodes
 	testkit.NoError(t, json.Unmarshal(s.PublicRow(tables.EncryptedLedgerSecrets, tables.UnitKey()), &sent))
-	for _, secret := range sent[id] {
-		if raw, err := secrets.DecryptLabelled(hostsKey, secret.EncryptedSecret, nil); err == nil && bytes.Equal(raw, newestSecret(s.Node)) {
-			t.Error("the host's key opens the newest ledger secret, want no secret for it")
-		}
+	if len(sent[id]) != 0 {
+		t.Error("the rekey has a secret for the host's key, want none")
 	}
 }
 

@@ -119,16 +119,7 @@ func (n *Node) makeMembershipParts() {
 		StateLimit: n.memory.State,
 	}
 	n.peers.Links = n.newLinks()
-	n.signer = &membership.Signer{
-		Log:          n.log,
-		Self:         n.id.Node,
-		Store:        n.store,
-		Replica:      n.replica,
-		Roster:       n.roster,
-		SignedAs:     n.host.SignedAs,
-		SignWithKeys: n.gate.Sign,
-		Peers:        n.peers,
-	}
+	n.signer = &membership.Signer{Self: n.id.Node, Store: n.store, SignedAs: n.host.SignedAs, SignWithKeys: n.gate.Sign}
 	n.membership = membership.NewKeeper(n.peers, membership.KeeperDeps{
 		Log:         n.log,
 		Self:        n.id.Node,
@@ -236,14 +227,12 @@ func (n *Node) makeRetention() {
 	}}
 	mover := &retention.Mover{MoverDeps: retention.MoverDeps{
 		Log:      n.log,
-		Self:     n.id.Node,
 		Store:    n.store,
 		Ledger:   n.ledger,
 		History:  n.history,
 		Replica:  n.replica,
 		Transact: n.transact,
 		Roster:   n.roster,
-		Prunes:   n.peers.Links.Prunes,
 		Forget:   n.forgetUpTo,
 	}}
 	pruner := retention.NewPruner(retention.PrunerDeps{

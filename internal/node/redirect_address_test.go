@@ -8,7 +8,7 @@ import (
 	"synod/internal/lab/testkit/tier"
 )
 
-// 0.2.0 accepts a path, such as that of a proxy. On hardware, the host could choose an endpoint with it.
+// An address may have a path, such as that of a proxy. On hardware, the host could choose an endpoint with it.
 func TestOnlyVirtualNodesRedirectToAPath(t *testing.T) {
 	tier.Check(t)
 	t.Parallel()

@@ -29,7 +29,7 @@ const (
 	// tokenIssuersAtOnce is the number of issuers that are asked at the same time.
 	tokenIssuersAtOnce = 8
 	// keysWanted begins a message to the primary, before the name of an issuer whose keys it should
-	// fetch. No message of raft begins with a zero, so older nodes drop it.
+	// fetch. No message of raft begins with a zero.
 	keysWanted = "\x00\x01"
 )
 

@@ -145,8 +145,8 @@ func (h hello) encode() []byte {
 // addressMax is the maximum length of an address in a hello, in bytes.
 const addressMax = 255
 
-// parseHello reads the content of a hello. Older releases send no addresses. Data after the
-// addresses comes from newer releases and is ignored.
+// parseHello reads the content of a hello. A hello without addresses passes, so that a node that is
+// too old learns why it is refused. Data after the addresses comes from newer releases and is ignored.
 func parseHello(b []byte) (hello, error) {
 	if len(b) < helloMin || len(b) < helloMin+int(b[4]) {
 		return hello{}, fmt.Errorf("%w: hello of %d bytes", errFrame, len(b))

@@ -35,7 +35,7 @@ func TestHelloKeepsItsWireFormat(t *testing.T) {
 	}
 	old := hello{oldest: 1, newest: 0x0203, to: "abc"}
 	if got, err := parseHello(old.encode()[headerSize : headerSize+helloMin+len(old.to)]); err != nil || got != old {
-		t.Errorf("a hello of an older release = %+v, %v", got, err)
+		t.Errorf("a hello without addresses = %+v, %v", got, err)
 	}
 	for _, b := range []string{"", "\x01\x00\x01\x00", "\x01\x00\x01\x00\x01", "\x02\x00\x01\x00\x00"} {
 		if _, err := parseHello([]byte(b)); !errors.Is(err, errFrame) {

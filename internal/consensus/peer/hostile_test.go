@@ -128,7 +128,7 @@ func TestInvalidFramesOfAnAuthenticatedPeerAreNotDelivered(t *testing.T) {
 	for name, frames := range map[string][]byte{
 		"not a frame": bytes.Repeat([]byte{0xaa}, 100),
 		"a response":  numbered(kindResponse, 1),
-		"a hello":     hello{oldest: 1, newest: 1, to: string(b.id)}.encode(),
+		"a hello":     hello{oldest: versionOldest, newest: versionNewest, to: string(b.id)}.encode(),
 		"huge":        appendHeader(nil, kindMessage, 1<<32-1),
 	} {
 		w := a.authenticated(t, b)
@@ -195,8 +195,8 @@ func TestWrongHelloIsRefusedWithItsReason(t *testing.T) {
 	s.set(a.id, "")
 	address, _ := s.address(b.id)
 	for name, c := range map[string]struct{ sent, want string }{
-		"other node": {string(hello{oldest: 1, newest: 1, to: "other"}.encode()), "the link is for node n[other], but this is node " + b.id.String()},
-		"no node":    {string(hello{oldest: 1, newest: 1, to: ""}.encode()), "the link is for node n[]"},
+		"other node": {string(hello{oldest: versionOldest, newest: versionNewest, to: "other"}.encode()), "the link is for node n[other], but this is node " + b.id.String()},
+		"no node":    {string(hello{oldest: versionOldest, newest: versionNewest, to: ""}.encode()), "the link is for node n[]"},
 		"too short":  {string(frame(kindHello, 1, 0, 1, 0, 9)), ""},
 		"message":    {string(frame(kindMessage, 1)), ""},
 		"refusal":    {string(frame(kindRefusal, 'n', 'o')), ""},

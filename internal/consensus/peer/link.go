@@ -56,8 +56,6 @@ type link struct {
 	calls        map[uint64]*call // calls sent, without a response yet
 	number       uint64           // number of the last sent call
 	cancels      []uint64         // sent calls that were given up; the peer must be told
-
-	version uint16 // the newest that the peer supports, or 0; guarded by the mu of Links
 }
 
 func newLink(l *Links, id synod.NodeID, cancel context.CancelFunc) *link {
@@ -195,11 +193,9 @@ func (l *Links) greet(ctx context.Context, w *wire, to synod.NodeID) error {
 	if err := l.sayHello(w, to); err != nil {
 		return err
 	}
-	h, err := l.hearHello(w)
-	if err != nil {
+	if _, err := l.hearHello(w); err != nil {
 		return err
 	}
-	l.noteVersion(to, h.newest)
 	return w.start()
 }
 

@@ -87,7 +87,7 @@ func TestMetricsOfRelease020Stay(t *testing.T) {
 	text := scraped(t.Context(), t, networkWith(t, "bank", responsesOf020))
 	for name := range strings.FieldsSeq(`node_up node_sessions node_sessions_peak node_client_memory node_client_memory_max node_refused_for_memory
 		node_disk_queue node_disk_queue_max node_ledger_first_seqno node_fetched_ledger_files node_fetched_ledger_bytes node_signatures_total
-		node_signing_us node_reader node_cut_off node_allowed_to_join node_missing_revocation_lists node_refused_peers_total node_submission_queue
+		node_reader node_cut_off node_allowed_to_join node_missing_revocation_lists node_refused_peers_total node_submission_queue
 		node_submission_queue_max node_uncommitted node_waiting_for_commit node_committed_seqno node_app_checksum node_cpu_seconds_total
 		node_memory_bytes node_ledger_bytes node_disk_free_bytes node_disk_size_bytes node_view node_primary
 		js_bytecode_size js_max_cached_interpreters js_max_execution_time js_max_heap_size js_max_stack_size`) {

@@ -26,8 +26,7 @@ const metricsIntro = "# Metrics\n\n" +
 var metricSections = []struct{ title, names, intro string }{
 	{"Nodes", "node_|js_", "Each node serves these at `/node/metrics/prometheus`. The server and the Kubernetes operator report them for their nodes too, and add the\n" +
 		"labels `network` and `node`. The label `result` is `succeeded` (status below 400), `refused` (429, 503 and 504: the client should retry),\n" +
-		"`rejected` (other 4xx) or `failed` (other 5xx).\n\n" +
-		"`promtool check metrics` objects to the unit in the name `synod_node_signing_us`, and exits with 3. That metric stays for existing dashboards."},
+		"`rejected` (other 4xx) or `failed` (other 5xx)."},
 	{"Ledgers", "ledger_", "Each node of `synod-ledger` serves these to the ledger's users at [`/app/metrics`](../ledger/import.md#notice-refused-batches)."},
 	{"Managed networks", "network_|unread_", "The server and the Kubernetes operator serve these at `/metrics`. Each `synod_network_` metric also has the label `network`.\n" +
 		"The label `type` names a [condition](managed-networks.md#conditions). Only the server sets the label `running`."},
@@ -54,7 +53,7 @@ var metricLabels = map[string]string{
 // metricDeclaration matches a metric's name, its path in a node's response if it has one, and its help text.
 var metricDeclaration = regexp.MustCompile(`"(synod_\w+)",\s+(?:"([^" ]+)",\s+)?(?:Help:\s+)?"([^"\n]+ [^"\n]+)"`)
 
-// TestMetricsHaveConventionalNames applies the rules of promtool check metrics. A released name cannot change.
+// TestMetricsHaveConventionalNames applies the rules of promtool check metrics.
 func TestMetricsHaveConventionalNames(t *testing.T) {
 	var text strings.Builder
 	for name, row := range declaredMetrics(t) {
@@ -66,8 +65,8 @@ func TestMetricsHaveConventionalNames(t *testing.T) {
 		fmt.Fprintf(&text, "# HELP %s %q\n# TYPE %s %s\n%s 1\n", name, help, name, kind, sample)
 	}
 	problems, err := promlint.New(strings.NewReader(text.String())).Lint()
-	if err != nil || len(problems) != 1 || problems[0].Metric != "synod_node_signing_us" {
-		t.Errorf("got %v, %v, want only the unit of synod_node_signing_us, which release 0.2.0 has", problems, err)
+	if err != nil || len(problems) != 0 {
+		t.Errorf("got %v, %v, want no problems", problems, err)
 	}
 }
 

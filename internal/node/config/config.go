@@ -203,7 +203,7 @@ type Ledger struct {
 }
 
 // FetchVariable is the environment variable that replaces ledger.fetch_missing_files. It is for
-// tools that start nodes of several releases: release 0.1.0 refuses the key.
+// a configuration that CCF reads too, or that members have allowed as it is.
 const FetchVariable = "SYNOD_FETCH_MISSING_FILES"
 
 // Snapshots is where snapshots are stored, and how often the primary creates them.

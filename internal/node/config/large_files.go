@@ -2,7 +2,7 @@ package config
 
 // With CCF's defaults, a ledger file ends after 5 MB, and at the snapshot that follows each 10,000 transactions. A service
 // with 100 transactions a second then makes about a thousand files a day. So the programs that keep nodes for years
-// choose other defaults. They use a variable and no key, because they also start nodes of releases that would refuse the key.
+// choose other defaults. They use a variable and no key, because a key would change the launch document that members have allowed.
 
 const (
 	// LargeFilesVariable is the environment variable that selects LargeFiles if it is true.

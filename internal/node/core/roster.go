@@ -334,23 +334,6 @@ func (r *Roster) ClientAddresses(name uint64) []string {
 	return list
 }
 
-// Following returns the nodes that get the ledger or are about to, sorted by ID.
-func (r *Roster) Following() []synod.NodeID {
-	now := r.Voters.Load()
-	names := slices.Concat(now.GetVoters(), now.GetVotersOutgoing(), now.GetLearners())
-	for name := range r.Membership() {
-		names = append(names, name)
-	}
-	var ids []synod.NodeID
-	for _, name := range names {
-		if id, ok := r.ByRaftID(name); ok {
-			ids = append(ids, id)
-		}
-	}
-	slices.Sort(ids)
-	return slices.Compact(ids)
-}
-
 // OfTrustedNode reports whether a certificate belongs to a trusted node. TLS has proven that the
 // other side has the certificate's key.
 func (r *Roster) OfTrustedNode(certificate []byte) bool {

@@ -33,8 +33,8 @@ func (g *Gate) SetCeiling(tx *kv.Tx, want bool) (bool, error) {
 	return want, nil
 }
 
-// hasCeiling reports whether the key's founder has stated a ceiling. Nodes of 0.2.0 pass the key on
-// without the record, so the statement counts too. Members cannot write its table.
+// hasCeiling reports whether the key's founder has stated a ceiling. The key can have come
+// without the record, as through a node of 0.2.0, so the statement counts too. Members cannot write its table.
 func (g *Gate) hasCeiling(tx tables.Reader) bool {
 	g.record.mu.Lock()
 	has := g.record.known.Ceiling

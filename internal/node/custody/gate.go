@@ -9,7 +9,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"sync"
 	"sync/atomic"
 
 	"synod"
@@ -38,7 +37,6 @@ type Gate struct {
 	encryptionKey string // PEM
 	chain         *secrets.Chain
 	record        record
-	withOldNodes  sync.Map // secrets that a node of 0.1.0 or 0.2.0 has; see oldNodeHas
 
 	// These are set before the replica runs.
 	serviceKey *ecdsa.PrivateKey // nil until a joining node is trusted
@@ -96,7 +94,6 @@ func New(curve identity.Curve, service *Service, ofTest KeysOfTest) (*Gate, erro
 func (g *Gate) Attach(n Node) {
 	g.node = n
 	g.watchCommits()
-	n.Store.OnLocal(tables.Nodes, g.noteOldNodes)
 	if g.OnHardware() {
 		g.watchHolders()
 	}

@@ -37,11 +37,10 @@ func (g *Gate) Release(committed *kv.Tx, id synod.NodeID) (*Keys, error) {
 	if err != nil {
 		return nil, err
 	}
-	out := &Keys{Identity: joinIdentity{Cert: g.service.PEM(), PrivKey: key}}
+	out := &Keys{Identity: joinIdentity{Cert: g.service.PEM(), PrivKey: key}, NeedsProofs: true}
 	for _, e := range g.committedSecrets(committed.ReadVersion().SeqNo) { // a later one comes with the log
 		raw := e.Secret.Bytes()
 		out.LedgerSecrets = append(out.LedgerSecrets, joinSecret{From: e.From, RawKey: raw[:], PreviousSecretStoredVersion: seqnoOrNil(e.StoredAt)})
-		out.NeedsProofs = !g.oldNodeHas(e.Secret)
 	}
 	if out.Record, err = g.recordFor(id, info.QuoteInfo); err != nil {
 		return nil, err
@@ -79,13 +78,10 @@ func seqnoOrNil(seqno synod.SeqNo) *uint64 {
 	return new(uint64(seqno))
 }
 
-func (g *Gate) chainOf(k *Keys) *secrets.Chain {
+func chainOf(k *Keys) *secrets.Chain {
 	chain := secrets.NewChain()
 	for _, s := range k.LedgerSecrets {
 		chain.Add(s.entry())
-	}
-	if _, newest := chain.Latest(); newest != nil && !k.NeedsProofs {
-		g.noteOldNodeHas(newest)
 	}
 	return chain
 }
@@ -98,7 +94,10 @@ func (g *Gate) Accept(k *Keys, origin synod.SeqNo, recovering bool) error {
 	if err != nil {
 		return fmt.Errorf("service key: %w", err)
 	}
-	given := g.chainOf(k)
+	if recovering && k.Recovery == nil { // the node would skip private data, and the gate would not know
+		return errors.New("the response claims a recovery, but has no secret for recovery shares")
+	}
+	given := chainOf(k)
 	from, newest := given.Latest()
 	if g.serviceKey != nil || newest == nil || from < origin {
 		return errors.New("the response has no ledger secret of the present service")
@@ -118,8 +117,6 @@ func (g *Gate) Accept(k *Keys, origin synod.SeqNo, recovering bool) error {
 			own.lastLeaf.Store((*[sha256.Size]byte)(r.LastLeaf))
 		}
 		g.recovery.Store(own)
-	case recovering: // 0.1.0 and 0.2.0 encrypt shares with the ledger secret
-		g.recovery.Store(&recovery{provisional: true, shareSecret: newest})
 	}
 	return g.setServiceKey(key, k.Identity.Cert)
 }
@@ -143,7 +140,7 @@ func (g *Gate) Continue(k *Keys, origin, seqno synod.SeqNo) (*Continuation, erro
 	if origin != g.origin || !bytes.Equal(k.Recovered, g.recoveredDigest()) || g.recovery.Load() != nil {
 		return nil, errors.New("the sender and this node differ about the service's last recovery: replace this node")
 	}
-	c := &Continuation{g, g.chainOf(k), seqno}
+	c := &Continuation{g, chainOf(k), seqno}
 	if from, _ := c.given.Latest(); from > seqno {
 		return nil, fmt.Errorf("the snapshot at %d is older than the ledger secret from %d: the primary will write a newer one", seqno, from)
 	}

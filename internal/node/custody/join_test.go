@@ -20,19 +20,17 @@ func TestFalseRecoveryHoldsBackNoRekey(t *testing.T) {
 	tier.Check(t)
 	secret := joinSecretBody{RawKey: make([]byte, secrets.Size)}
 	for name, c := range map[string]struct {
-		recovery   *joinRecovery
-		publicOnly bool
-		want       error
+		recovery *joinRecovery
+		want     error
 	}{
 		"no recovery": {},
 		"provisional": {recovery: &joinRecovery{Provisional: true, ShareSecret: secret}, want: errMisled},
 		"resume":      {recovery: &joinRecovery{ShareSecret: secret}, want: errMisled},
-		"as in 0.2.0": {publicOnly: true, want: errMisled},
 	} {
 		p, n := openService(t)
 		keys := p.keysFor(n)
 		keys.Recovery = c.recovery
-		testkit.NoError(t, n.Accept(keys, 1, c.publicOnly))
+		testkit.NoError(t, n.Accept(keys, 1, c.recovery != nil))
 		testkit.NoError(t, n.BeginsFrom(nil))
 		p.rekey()
 		p.write(func(tx *kv.Tx) error { return tables.PutJSON(tx, tables.RekeyDue, tables.UnitKey(), true) })
@@ -49,6 +47,15 @@ func TestFalseRecoveryHoldsBackNoRekey(t *testing.T) {
 		if (signed == nil) != (c.want == nil) || (rekeyed == nil) != (c.want == nil) {
 			t.Errorf("%s: got %v for a signature and %v for the due rekey, want errors: %v", name, signed, rekeyed, c.want != nil)
 		}
+	}
+}
+
+// The node would skip private data, and its gate would not wait for the end of a recovery.
+func TestResponseThatOnlyClaimsARecoveryIsRefused(t *testing.T) {
+	p, n := openService(t)
+	err := n.Accept(p.keysFor(n), 1, true)
+	if err == nil || n.serviceKey != nil || len(n.chain.All()) != 0 {
+		t.Errorf("got %v and %d secrets, want an error and no keys", err, len(n.chain.All()))
 	}
 }
 

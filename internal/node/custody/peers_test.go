@@ -5,7 +5,6 @@ import (
 
 	"synod"
 	"synod/internal/lab/testkit"
-	"synod/internal/lab/testkit/tier"
 	"synod/internal/store/kv"
 	"synod/internal/store/tables"
 )
@@ -62,64 +61,36 @@ func TestHighestSeqNoNeedsAProof(t *testing.T) {
 	}
 }
 
-// Nodes of 0.1.0 and 0.2.0 send no proofs. That must count only for the secrets that they have.
-func TestProofsAreNeededAgainWhenOldNodesHaveLeft(t *testing.T) {
-	tier.Check(t)
-	p, n := openService(t)
-	n.join(p, nil)
-	want := func(when string, needed bool) {
-		t.Helper()
-		p.commit()
-		testkit.NoError(t, n.follow(p))
-		last := p.node.Tree.Last()
-		if got := [3]bool{!p.CheckProof(2, last, nil), !n.CheckProof(1, last, nil), p.keysFor(n).NeedsProofs}; got != [3]bool{needed, needed, needed} {
-			t.Errorf("%s: primary, follower and join response need proofs: %v, want %v", when, got, needed)
-		}
-	}
-	old := func(row tables.NodeInfo) {
-		row.EncryptionPubKey = p.encryptionKey
-		p.write(func(tx *kv.Tx) error { return tables.PutJSON(tx, tables.Nodes, []byte("old"), row) })
-	}
-	old(tables.NodeInfo{Status: tables.NodePending})
-	want("an old node waits", true)
-	old(tables.NodeInfo{Status: tables.NodeTrusted})
-	want("it is trusted", false)
-	p.rekey()
-	want("it gets a rekey", false)
-	old(tables.NodeInfo{Status: tables.NodeRetired, RetiredCommitted: true})
-	want("it has left", false)
-	p.rekey()
-	want("after the next rekey", true)
-}
-
-// A former node can respond to a join request, and pass for a node of 0.2.0.
-func TestJoinResponseExcusesProofsOnlyForItsOwnSecret(t *testing.T) {
+// A former node can respond to a join request, and pass for a node that sends no proofs.
+func TestJoinResponseExcusesNoProof(t *testing.T) {
 	p, n := openService(t)
 	keys := p.keysFor(n)
+	if !keys.NeedsProofs {
+		t.Error("the response lets a node of 0.6.0 accept messages without proofs")
+	}
 	keys.NeedsProofs = false
 	testkit.NoError(t, n.Accept(keys, 1, false))
 	testkit.NoError(t, n.BeginsFrom(nil))
-	p.rekey()
-	rekey := p.node.Tree.Last()
 	testkit.NoError(t, n.follow(p))
-	if before, after := n.CheckProof(1, rekey-1, nil), n.CheckProof(1, rekey, nil); !before || after {
-		t.Errorf("without a proof: got %v before the rekey and %v for it, want true and false", before, after)
+	if n.CheckProof(1, p.node.Tree.Last(), nil) {
+		t.Error("a commit without a proof is accepted, want it refused")
 	}
 }
 
-// The old node may be the primary that reports the commit of this entry.
-func TestOldNodeIsExcusedBeforeItsTrustIsCommitted(t *testing.T) {
+func TestKeyWithoutTheMarkExcusesNoProofAndNoLabel(t *testing.T) {
 	p, n := openService(t)
 	n.join(p, nil)
 	p.write(func(tx *kv.Tx) error {
-		return tables.PutJSON(tx, tables.Nodes, []byte("old"), tables.NodeInfo{Status: tables.NodeTrusted, EncryptionPubKey: p.encryptionKey})
+		return tables.PutJSON(tx, tables.Nodes, []byte(n.id), tables.NodeInfo{Status: tables.NodeTrusted, EncryptionPubKey: n.encryptionKey})
 	})
-	for _, entry := range p.log[len(n.log):] {
-		_, err := n.machine.Receive(entry)
-		testkit.NoError(t, err)
+	written := p.node.Tree.Last()
+	p.rekey()
+	testkit.NoError(t, n.follow(p))
+	if !n.hasNewestSecretOf(p) {
+		t.Error("the node lacks the new secret, want it under the usual label")
 	}
-	if !n.CheckProof(1, p.node.Tree.Last(), nil) {
-		t.Error("got a refusal of a commit without a proof, want it accepted")
+	if n.CheckProof(1, written, nil) || n.CheckProof(1, p.node.Tree.Last(), nil) {
+		t.Error("a commit without a proof is accepted, want it refused")
 	}
 }
 

@@ -125,7 +125,6 @@ func (g *Gate) noteOpening(id synod.TxID, w kv.MapWrites) {
 func (g *Gate) OnReceive(id synod.TxID, ws *kv.WriteSet) {
 	g.excluded.Store(0)
 	for _, w := range ws.Maps {
-		g.noteOldNodes(id, w)
 		g.noteExclusion(id, w)
 	}
 	if s := g.snapshot.Load(); s != nil {

@@ -4,6 +4,7 @@ import (
 	"crypto/x509"
 	"encoding/hex"
 	"encoding/json"
+	"strings"
 	"sync"
 
 	"synod"
@@ -79,7 +80,8 @@ func (g *Gate) noteRow(id, row []byte) {
 		return
 	}
 	g.note(synod.NodeID(id), node.QuoteInfo)
-	g.record.add(founding.Record{Incomplete: isOld(&node)})
+	// A primary of 0.6.0 can still give the key to a node of 0.1.0 or 0.2.0, which passes it on without a record.
+	g.record.add(founding.Record{Incomplete: !strings.HasSuffix(node.EncryptionPubKey, boundMark)})
 }
 
 // note records what the evidence of a node proves.

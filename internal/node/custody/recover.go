@@ -23,7 +23,7 @@ import (
 // recovery is the state of a node that waits for the secrets of the lost service.
 type recovery struct {
 	provisional bool // false in a resume, which is proven before its first transaction
-	// shareSecret encrypts submitted shares. On hardware it is not the new ledger secret, which nodes
+	// shareSecret encrypts submitted shares. It is not the new ledger secret, which nodes
 	// with other code get later, whatever ledger was recovered.
 	shareSecret *secrets.Secret
 	// A twin gets these two with shareSecret, so that it accepts only a secret that the first node would
@@ -86,14 +86,13 @@ func (g *Gate) FoundRecovered(last synod.SeqNo) error {
 	if err := g.Found(last + 1); err != nil {
 		return err
 	}
+	shareSecret, err := secrets.NewSecret()
+	if err != nil {
+		return err
+	}
 	s := g.snapshot.Load()
-	r := &recovery{provisional: g.resumed == nil, needsSnapshot: g.resumed == nil && s != nil && !s.recordedUpTo(last)}
-	_, r.shareSecret = g.chain.Latest() // virtual nodes of 0.1.0 and 0.2.0 can join, and expect this one
+	r := &recovery{provisional: g.resumed == nil, shareSecret: shareSecret, needsSnapshot: g.resumed == nil && s != nil && !s.recordedUpTo(last)}
 	if g.OnHardware() {
-		var err error
-		if r.shareSecret, err = secrets.NewSecret(); err != nil {
-			return err
-		}
 		g.recovered = new([32]byte)
 		if s != nil {
 			*g.recovered = s.Digest
@@ -194,8 +193,11 @@ func (g *Gate) Recover(tx *kv.Tx) (wrong []synod.MemberID, err error) {
 // is under the new secret. So a twin checks the same links, whichever ledger files the host has given it.
 func openLinks(tx *kv.Tx, latest *secrets.Secret) error {
 	row, err := founding.Current(tx)
-	if err != nil || row == nil { // a node of 0.2.0 has begun this recovery
+	if err != nil {
 		return err
+	}
+	if row == nil {
+		return errors.New("the tables have no founding statement of this recovery: start the recovery again")
 	}
 	s, err := founding.Parse(row.Statement)
 	if err != nil || s.Previous == nil {
@@ -326,7 +328,7 @@ func (g *Gate) TakePast(w kv.MapWrites) (bool, error) {
 		if isSent {
 			secret = sent.list[i].Secret
 		} else {
-			secret, err = g.decrypt(s, label, nil)
+			secret, err = g.decrypt(s, label)
 		}
 		if err != nil {
 			return false, err

@@ -39,7 +39,7 @@ func TestPastSecretsOpenOnlyInTheirRecovery(t *testing.T) {
 		list, err := n.ownSecrets(row)
 		testkit.NoError(t, err)
 		if _, err := n.decrypt(list[0], nil); err == nil {
-			t.Error("the ciphertext also passes for a rekey of an earlier release, want an error")
+			t.Error("the ciphertext opens without a label, want an error")
 		}
 	}
 }

@@ -144,23 +144,19 @@ func (g *Gate) rekey(id synod.TxID, tx *kv.Tx) (*kv.WriteSet, error) {
 	if tx.Has(tables.RekeyDue, tables.UnitKey()) {
 		tx.Delete(tables.RekeyDue, tables.UnitKey())
 	}
-	label, withOld := g.history(id, tx.WriteSet()), false
-	err = tables.EachJSON(tx, tables.Nodes, func(_ string, node tables.NodeInfo) bool {
-		withOld = GetsSecrets(&node) && isOld(&node)
-		return !withOld
-	})
-	if withOld {
-		label = forOldNodes(label)
-	}
-	if err := errors.Join(err, g.broadcast(tx, []secrets.Entry{{Secret: next}}, label)); err != nil {
+	err = g.broadcast(tx, []secrets.Entry{{Secret: next}}, g.history(id, tx.WriteSet()))
+	if err != nil {
 		return nil, err
 	}
 	return tx.WriteSet(), nil
 }
 
-// boundMark follows the PEM of an encryption key whose node checks the history of a rekey. Primaries
-// of 0.1.0 and 0.2.0 store this text with the key, and ignore it.
+// boundMark follows the PEM of a node's encryption key. Nodes of 0.6.0 take a key without the mark for that of a
+// node of 0.1.0 or 0.2.0. They give such a node its secrets without a label, and accept messages without proofs.
 const boundMark = "synod: bound rekeys\n"
+
+// forOldNodes returns the label that a primary of 0.6.0 uses while a node without boundMark gets secrets too.
+func forOldNodes(label []byte) []byte { return append(bytes.Clone(label), " and old nodes"...) }
 
 // history returns the OAEP label of a new secret: a digest of the ledger before its entry, and of the
 // entry's other writes. A removed node knows the old secret, and could otherwise feed forged entries
@@ -194,18 +190,13 @@ func (g *Gate) history(id synod.TxID, ws *kv.WriteSet) []byte {
 }
 
 // broadcast encrypts ledger secrets for every node that is trusted, or retired but still in
-// consensus. A secret without a first seqno is valid from the next entry on. bound is the label for
-// the nodes that expect one.
-func (g *Gate) broadcast(tx *kv.Tx, list []secrets.Entry, bound []byte) error {
+// consensus. A secret without a first seqno is valid from the next entry on.
+func (g *Gate) broadcast(tx *kv.Tx, list []secrets.Entry, label []byte) error {
 	row := tables.LedgerSecretsForNodes{}
 	var failed error
 	err := tables.EachJSON(tx, tables.Nodes, func(id string, node tables.NodeInfo) bool {
 		if !GetsSecrets(&node) || g.checkCeiling(tx, synod.NodeID(id), node.QuoteInfo) != nil {
 			return true
-		}
-		var label []byte
-		if !isOld(&node) {
-			label = bound
 		}
 		for _, e := range list {
 			raw := e.Secret.Bytes()
@@ -239,12 +230,7 @@ func (g *Gate) TakeRekey(id synod.TxID, ws *kv.WriteSet) (bool, error) {
 		return false, s.unrecorded()
 	}
 	label := g.history(id, ws)
-	secret, err := g.decrypt(own[0], label)
-	if err != nil {
-		if secret, err = g.decrypt(own[0], forOldNodes(label), nil); err == nil {
-			g.noteOldNodeHas(secret)
-		}
-	}
+	secret, err := g.decrypt(own[0], label, forOldNodes(label))
 	if err != nil {
 		// With the old secret, this node would make entries that no other node can read.
 		return false, fmt.Errorf("cannot decrypt the ledger secret made at %s: it is for another node or another ledger", id)
@@ -265,7 +251,7 @@ func (g *Gate) ownSecrets(w kv.MapWrites) ([]tables.EncryptedLedgerSecret, error
 	return row[g.id], nil
 }
 
-// decrypt opens a secret that has one of these labels. A primary of 0.1.0 or 0.2.0 uses none: nil.
+// decrypt opens a secret that has one of these labels.
 func (g *Gate) decrypt(s tables.EncryptedLedgerSecret, labels ...[]byte) (*secrets.Secret, error) {
 	for _, label := range labels {
 		if raw, err := secrets.DecryptLabelled(g.decryptionKey, s.EncryptedSecret, label); err == nil && len(raw) == secrets.Size {

@@ -1,6 +1,7 @@
 package custody
 
 import (
+	"bytes"
 	"errors"
 	"slices"
 	"testing"
@@ -169,6 +170,32 @@ func TestSharesAreOfTheSecretOfTheirState(t *testing.T) {
 		testkit.NoError(t, err)
 		if !got.Equal(first) {
 			t.Errorf("%s on the state before a rekey: got shares of a later secret, want the earlier", name)
+		}
+	}
+}
+
+// Without a label, a true ciphertext would also fit a forged history.
+func TestRekeyNeedsALabel(t *testing.T) {
+	for name, c := range map[string]struct {
+		label func(history []byte) []byte
+		want  bool
+	}{
+		"the usual label": {bytes.Clone, true},
+		"that of 0.6.0 while the service has an old node": {func(history []byte) []byte { return append(history, " and old nodes"...) }, true},
+		"none": {func([]byte) []byte { return nil }, false},
+	} {
+		p, n := openService(t)
+		n.join(p, nil)
+		next := testkit.Must(secrets.NewSecret())
+		tx := p.node.Store.Begin()
+		tx.Put("public:rules", []byte("key"), []byte("value"))
+		label := c.label(p.history(p.next(), tx.WriteSet()))
+		testkit.NoError(t, p.broadcast(tx, []secrets.Entry{{Secret: next}}, label))
+		taken, err := n.TakeRekey(p.next(), tx.WriteSet())
+		tx.Release()
+		_, newest := n.chain.Latest()
+		if taken != c.want || newest.Equal(next) != c.want || (err == nil) != c.want {
+			t.Errorf("%s: got taken %v, %v, want %v", name, taken, err, c.want)
 		}
 	}
 }

@@ -22,7 +22,7 @@ type Keys struct {
 	Recovery *joinRecovery `json:"synod_recovery,omitempty"`
 	// Recovered is the digest of the snapshot from which the service was recovered on hardware, or zeros.
 	Recovered tables.Bytes `json:"synod_recovered_snapshot,omitempty"`
-	// NeedsProofs is set if all nodes that have the newest of these secrets send proofs; see Prove.
+	// NeedsProofs is always set, and only nodes of 0.6.0 read it. Without it, they would accept messages without proofs; see Prove.
 	NeedsProofs bool `json:"synod_needs_proofs,omitempty"`
 	// Record is set by nodes on hardware.
 	Record *joinRecord `json:"synod_key_holders,omitempty"`

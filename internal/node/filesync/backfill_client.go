@@ -37,7 +37,7 @@ var (
 	// errNoChunk means that a node does not have the requested file.
 	errNoChunk = errors.New("this node does not have the ledger file")
 	// errChunkRefused means that a node does not serve ledger files to other nodes.
-	errChunkRefused = errors.New("the node refuses to serve ledger files to other nodes, as earlier releases do: upgrade it, or enable LedgerChunkRead on one of its interfaces")
+	errChunkRefused = errors.New("the node refuses to serve ledger files to this one, as it does until it knows that this node is trusted: if that lasts, enable LedgerChunkRead on one of its interfaces")
 	// errWrongChunk means that a node sent something else than the service's ledger.
 	errWrongChunk = errors.New("wrong ledger file")
 )

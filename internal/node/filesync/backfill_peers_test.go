@@ -168,10 +168,10 @@ func TestBackfillRefusesAWrongFileAndAsksTheNextNode(t *testing.T) {
 		"a path":             {redirecting("/node/ledger_chunk/../../" + files[3].Name().String()), "is not the address of a committed ledger file"},
 		"an open file":       {redirecting("/node/ledger_chunk/ledger_1"), "is not the address of a committed ledger file"},
 		"no address":         {redirecting("?"), "is not the address of a committed ledger file"},
-		"an earlier release": {func(w http.ResponseWriter, _ *http.Request, _ string) bool {
+		"a refusal": {func(w http.ResponseWriter, _ *http.Request, _ string) bool {
 			http.Error(w, `{"error":{"code":"AuthorizationFailed"}}`, http.StatusForbidden)
 			return true
-		}, "as earlier releases do"},
+		}, "refuses to serve ledger files"},
 		"endless data": {func(w http.ResponseWriter, r *http.Request, _ string) bool {
 			if r.URL.RawQuery != "" {
 				return false
@@ -227,22 +227,22 @@ func TestBackfillRefusesAWrongFileAndAsksTheNextNode(t *testing.T) {
 	}
 }
 
-// TestBackfillSaysOnce asks an earlier release for several files. It refuses each of them, and one
+// TestBackfillSaysOnce asks a node for several files. That node refuses each of them, and one
 // line says so.
 func TestBackfillSaysOnce(t *testing.T) {
 	files, begun := pastFiles(t)
 	var said bytes.Buffer
-	old := newHolder(t, func(w http.ResponseWriter, _ *http.Request, _ string) bool {
+	refusing := newHolder(t, func(w http.ResponseWriter, _ *http.Request, _ string) bool {
 		http.Error(w, "", http.StatusForbidden)
 		return true
 	})
-	b := newcomer(t, &said, files[:6], old, newHolder(t, nil))
+	b := newcomer(t, &said, files[:6], refusing, newHolder(t, nil))
 	b.complete(t.Context(), begun)
-	if got := strings.Count(said.String(), "as earlier releases do"); b.Ledger.Oldest() != 1 || got != 1 {
+	if got := strings.Count(said.String(), "refuses to serve ledger files"); b.Ledger.Oldest() != 1 || got != 1 {
 		t.Errorf("the ledger begins at %d, and it says %d times:\n%s", b.Ledger.Oldest(), got, &said)
 	}
-	if len(old.asked) != 1 {
-		t.Errorf("it asked %d times, although another node has the files", len(old.asked))
+	if len(refusing.asked) != 1 {
+		t.Errorf("it asked %d times, although another node has the files", len(refusing.asked))
 	}
 }
 

@@ -22,7 +22,7 @@ func (s *FileServer) mayReadSnapshots(c *app.Context) error {
 
 // inclusive reports whether since and the end of a range include their value. They do since
 // CCF 7.0, which serves snapshots only with SnapshotRead. Clients of other interfaces were written
-// for earlier releases, where both are exclusive.
+// for earlier releases of CCF, where both are exclusive.
 func (s *FileServer) inclusive(c *app.Context) bool {
 	return s.Listeners.Enables(c.Request.Interface, core.ReadSnapshots)
 }

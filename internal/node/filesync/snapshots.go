@@ -238,7 +238,7 @@ func (s *SnapshotWriter) complete(ctx context.Context, state *kv.Tx, p *snapshot
 	if status != synod.TxCommitted {
 		return "", fmt.Errorf("the transaction %s with its digest was rolled back", id)
 	}
-	// CCF 8 is to read only COSE receipts, while Synod 0.1.0 and CCF 6 read only JSON. These two cannot
+	// CCF 8 is to read only COSE receipts, while CCF 6 reads only JSON. CCF 6 cannot
 	// read a state with a COSE-only signature anyway, so such a snapshot loses no reader by COSE.
 	receiptOf := s.Host.Receipt
 	if tree.LastIsCOSEOnly(state) {

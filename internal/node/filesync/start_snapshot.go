@@ -108,7 +108,7 @@ func (s *StartSnapshot) ChooseToRecover(ctx context.Context, previous string) er
 	case err != nil:
 		return err
 	case replay:
-		// Nodes of earlier releases could not join from this snapshot, and so not at all until the service is open.
+		// On hardware, such a snapshot counts only if the last recovery began from it; see custody.CheckSnapshot.
 		s.SignedBy, s.Evidence = "", nil
 		s.Log.Info(ctx, "Reading the whole ledger: the newest snapshot is from before an earlier recovery", slog.String("file", f.Path))
 		return f.Close()

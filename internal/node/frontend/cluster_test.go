@@ -24,7 +24,7 @@ const (
 	linkLosesResponse      // executed, and the response never arrives
 	linkBreaks             // executed, and then the connection ends
 	linkGarbles            // executed, and the response is nonsense
-	linkToOlder            // the primary is of 0.2.0
+	linkMarks              // the follower is of 0.6.0, and adds onceMark
 )
 
 // fakeService is several front ends in one process, with a toy in place of

@@ -32,7 +32,7 @@ func (s *Server) common(m *mount) []*app.Endpoint {
 		app.Document[app.None, callsResponse](a.Get("/api/metrics", m.calls.serve).NoTx()).
 			Summary("How often this node has responded to each route of governance", "")
 	}
-	// Applications for earlier releases can have their own /receipt/cose.
+	// An application in the ledger can be older than this endpoint, and have its own /receipt/cose.
 	own := slices.ContainsFunc(m.App.Endpoints(), func(e *app.Endpoint) bool { return e.Method == "GET" && e.Path == "/receipt/cose" })
 	return slices.DeleteFunc(a.Endpoints(), func(e *app.Endpoint) bool {
 		return !m.App.HasCommonEndpoint(e.Path) || own && e.Path == "/receipt/cose"

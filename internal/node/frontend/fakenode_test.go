@@ -151,9 +151,11 @@ func (n *fakeNode) Forward(ctx context.Context, to synod.NodeID, request []byte)
 		<-ctx.Done()
 		return nil, ctx.Err()
 	}
-	if r, err := parseRequest(request); err == nil && l == linkToOlder {
-		if _, err := waitMode(r.req); err != nil {
-			return encodeResponse(&forwardedResponse{resp: failure(err)}), nil
+	if r, err := parseRequest(request); err == nil && l == linkMarks {
+		r.req.Header.Set(waitHeader, "synod-once:"+r.req.Header.Get(waitHeader))
+		request, err = encodeRequest(r)
+		if err != nil {
+			return nil, err
 		}
 	}
 	response := n.service.nodes[to].HandleForwarded(context.Background(), n.id, request)

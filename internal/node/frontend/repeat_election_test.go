@@ -125,20 +125,14 @@ func TestKeysAreRefusedWhileNoneAreRemoved(t *testing.T) {
 	c.want(c.do("POST /app/put?k=a&v=1"), 200, "n1 wrote 1")
 }
 
-// Such a primary keeps no record, so the retry after its failure would write again.
-func TestOlderPrimaryGetsNoWriteThatMustRunOnce(t *testing.T) {
+func TestPrimaryTakesWritesThatAFollowerHasMarked(t *testing.T) {
 	const put, retry = "POST /app/put?k=a&v=1", "x-synod-retry: 1"
 	s := newService(t, 2, nil)
-	s.nodes["n2"].set(func(n *fakeNode) { n.link = linkToOlder })
+	s.nodes["n2"].set(func(n *fakeNode) { n.link = linkMarks })
 	c := s.dial(t, "n2")
-	for _, fields := range [][]string{{withKey, retry}, {withKey, retry, withWait}} {
-		resp := c.do(put, fields...)
-		if c.want(resp, 503, "older release"); !resp.Header.Has("retry-after") {
-			t.Error("the response does not say that nothing ran")
-		}
-	}
-	c.want(c.do("GET /app/get/always?k=a", withKey, retry), 200, "n1 has")
-	wantFields(t, c.do(put, withKey), txHeader, "2.2") // as for programs that were written for that release
+	wantFields(t, c.do(put, withKey, retry), txHeader, "2.2")
+	s.commit()
+	wantFields(t, c.do(put, withKey, retry, withWait), txHeader, "2.2", statusHeader, "Committed")
 }
 
 // 503 with retry-after would say that nothing was written.

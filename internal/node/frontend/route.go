@@ -44,7 +44,7 @@ func (x *execution) respondElsewhere(ctx context.Context, e *app.Endpoint, tx *k
 	if tx != nil {
 		tx.Release() // do not keep the snapshot while the primary works
 	}
-	return x.forwardOnce(ctx, e)
+	return x.forward(ctx)
 }
 
 // redirect sends the client to another node if the endpoint needs a role that this node

@@ -15,7 +15,7 @@ import (
 )
 
 // waitMax is the longest time for which a response waits until its transaction is committed. The commit goes
-// on after it. It does not grow for a large write: released clients would give up, and not learn the transaction's ID.
+// on after it. It does not grow for a large write: clients would give up, and not learn the transaction's ID.
 const waitMax = 10 * time.Second
 
 // The headers of a response that has waited.

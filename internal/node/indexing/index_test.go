@@ -70,7 +70,7 @@ func searchRandomly(t *testing.T, random *rand.Rand) {
 		case step < 142:
 			w.undo()
 		case step < 145:
-			nodes[0].leads, nodes[1].leads = false, false // as with a primary of an earlier release
+			nodes[0].leads, nodes[1].leads = false, false // as with a primary that records nothing
 			n.leads = random.IntN(3) > 0
 		case step < 147:
 			n.stop()

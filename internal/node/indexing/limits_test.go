@@ -71,7 +71,7 @@ func (l *withholding) IndexBlock(table string, seqno synod.SeqNo, check func([]b
 	return l.world.IndexBlock(table, seqno, check)
 }
 
-// The primary is of release 0.5.0, or has another version of the application.
+// The primary has another version of the application.
 func TestFollowerGetsReadyThoughNobodyRecords(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)

@@ -17,8 +17,7 @@ import (
 // could not come before a node's vote, and tools that verify ledgers would have to know it.
 
 const (
-	// memoryReport begins a message with the sender's limit for the state. No message of raft begins with
-	// a zero, so earlier releases drop it.
+	// memoryReport begins a message with the sender's limit for the state. No message of raft begins with a zero.
 	memoryReport = "\x00\x02"
 	// reportedMax bounds a reported limit, so that no sum overflows.
 	reportedMax = 1 << 60

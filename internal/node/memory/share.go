@@ -19,8 +19,8 @@ func Share(machine int64, nodes int) int64 {
 	return max(machine/int64(max(nodes, 1)), TotalMin)
 }
 
-// Variable returns the entry of the environment that gives a node total bytes. Nodes of all releases
-// collect more garbage near that limit.
+// Variable returns the entry of the environment that gives a node total bytes. The node
+// collects more garbage near that limit.
 func Variable(total int64) string {
 	return SourceVariable + "=" + strconv.FormatInt(Budget{Total: total}.Soft(), 10)
 }

@@ -15,7 +15,7 @@ const (
 )
 
 // ReadLedgerChunks returns a node's committed ledger files with entries from since on, page by page. get sends a
-// request, and decodes its response. Releases up to 0.5.0 know no pages, and send all their files at once, also earlier ones.
+// request, and decodes its response.
 func ReadLedgerChunks[Response any](ctx context.Context, get func(ctx context.Context, path string, out any) (Response, error), since synod.SeqNo) ([]LedgerChunk, error) {
 	var all []LedgerChunk
 	for len(all) <= chunksMax {

@@ -46,12 +46,12 @@ type ConsensusDetails struct {
 	Configs     []Configuration `json:"configs"`
 	CurrentView synod.View      `json:"current_view"`
 	DiskFull    bool            `json:"disk_full,omitempty"`
-	// Drains tells a proxy that the node ends its sessions itself when it leaves. Releases 0.1.0 and 0.2.0 do not.
+	// Drains tells a proxy that the node ends its sessions itself when it leaves. It is always true, and servers of 0.6.0 need it.
 	Drains              bool             `json:"drains"`
 	LeadershipState     string           `json:"leadership_state"` // None, Leader, Follower, PreVoteCandidate or Candidate
 	MembershipState     string           `json:"membership_state"` // Active or Retired
 	PrimaryID           PrimaryID        `json:"primary_id"`
-	ReadReplicas        map[string]Voter `json:"readers"` // by node ID; nil from releases without read replicas
+	ReadReplicas        map[string]Voter `json:"readers"` // by node ID
 	ReconfigurationType string           `json:"reconfiguration_type"`
 	RetirementPhase     string           `json:"retirement_phase,omitempty"`
 	// StalledMS has, by node ID, for how long a node has stored none of the entries that it lacks, if that is

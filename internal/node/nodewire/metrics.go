@@ -50,12 +50,12 @@ type InterfaceSessions struct {
 
 // SynodMetrics has the metrics that CCF lacks.
 type SynodMetrics struct {
-	AllowedToJoin          *bool            `json:"allowed_to_join"` // nil from release 0.1.0
+	AllowedToJoin          *bool            `json:"allowed_to_join"`
 	AppChecksum            uint32           `json:"app_checksum"`
 	Certificates           Expiry           `json:"certificates"`
 	ClientMemory           int64            `json:"client_memory"`
 	ClientMemoryMax        int64            `json:"client_memory_max"`
-	Clock                  Clock            `json:"clock"` // zero from releases up to 0.3.0
+	Clock                  Clock            `json:"clock"`
 	CommittedSeqno         synod.SeqNo      `json:"committed_seqno"`
 	CutOff                 bool             `json:"cut_off"`
 	DiskQueue              int              `json:"disk_queue"`
@@ -64,11 +64,11 @@ type SynodMetrics struct {
 	FetchedLedgerFiles     int64            `json:"fetched_ledger_files"`
 	LedgerDamaged          bool             `json:"ledger_damaged"`
 	LedgerFirstSeqno       synod.SeqNo      `json:"ledger_first_seqno"`
-	LedgerScrubbed         *bool            `json:"ledger_scrubbed"` // nil from releases up to 0.3.0
-	MemoryBudget           int64            `json:"memory_budget"`   // 0 from releases up to 0.4.0, like the figures of the state
+	LedgerScrubbed         *bool            `json:"ledger_scrubbed"`
+	MemoryBudget           int64            `json:"memory_budget"`
 	MissingRevocationLists int              `json:"missing_revocation_lists"`
-	Paused                 []shortage.Pause `json:"paused"` // nil from releases up to 0.4.0
-	Peers                  map[string]Peer  `json:"peers"`  // by node ID
+	Paused                 []shortage.Pause `json:"paused"`
+	Peers                  map[string]Peer  `json:"peers"` // by node ID
 	Process                Process          `json:"process"`
 	ReadReplica            bool             `json:"reader"`
 	RefusedBatchStatus     int              `json:"refused_batch_status"` // of the last one; 0 after RefusedBatchWindow

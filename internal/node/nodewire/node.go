@@ -39,7 +39,7 @@ type Retention struct {
 type Version struct {
 	Application    string `json:"application"` // javascript or native
 	CCFVersion     string `json:"ccf_version"`
-	HidesMembers   bool   `json:"hides_members"` // the node honours tables.HiddenMark; missing up to 0.3.0
+	HidesMembers   bool   `json:"hides_members"` // the node honours tables.HiddenMark: always true, and programs of 0.6.0 need it
 	QuickJSVersion string `json:"quickjs_version"`
 	SealingKey     string `json:"sealing_key"` // description of the platform's key
 	Unsafe         bool   `json:"unsafe"`

@@ -15,9 +15,9 @@ const AlsoMax = 64
 type Consistency struct {
 	Proof receipt.ConsistencyProof `json:"proof"`
 	// Earlier has the concatenated roots of the sizes before from, the largest first. It may have fewer than the
-	// caller has asked for, and nothing proves them. Nodes up to 0.4.0 show none.
+	// caller has asked for, and nothing proves them.
 	Earlier []byte `json:"earlier,omitempty"`
 	// Also has a proof for each size in the parameter also, in that order. One that the node does not have in memory
-	// is empty. Nodes up to 0.4.0 show none.
+	// is empty.
 	Also []receipt.ConsistencyProof `json:"also,omitempty"`
 }

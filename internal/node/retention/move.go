@@ -27,7 +27,6 @@ type Mover struct {
 // MoverDeps has what the Mover uses of its node. All fields are required.
 type MoverDeps struct {
 	Log      core.Logger
-	Self     synod.NodeID
 	Store    *kv.Store
 	Ledger   *ledger.Log
 	History  *historical.History
@@ -35,8 +34,6 @@ type MoverDeps struct {
 	Transact core.Transact
 	Roster   *core.Roster
 
-	// Prunes reports whether another node has shown that its release knows the horizon.
-	Prunes func(synod.NodeID) bool
 	// Forget orders transactions that remove from the state what other parts have derived from transactions up to a seqno.
 	Forget func(context.Context, synod.SeqNo) error
 }
@@ -72,9 +69,6 @@ func (m *Mover) aged(now rows) synod.SeqNo {
 // move records a new horizon. Each move costs a snapshot, and its own transactions age too. So unless members have
 // named the target, an idle service does not move: there must be a transaction that goes.
 func (m *Mover) move(ctx context.Context, now rows, view synod.View, target synod.SeqNo) error {
-	if err := m.checkReleases(m.Roster.Following(), now); err != nil {
-		return err
-	}
 	kept, err := m.count(ctx, target)
 	if err != nil {
 		return fmt.Errorf("the primary cannot count the transactions that stay, up to %d: %w", target, err)
@@ -107,34 +101,9 @@ func (m *Mover) record(ctx context.Context, tx *kv.Tx, was rows, view synod.View
 	if tip.policyAt != was.policyAt || m.Replica.Role().View != view {
 		return errOvertaken
 	}
-	if err := m.checkReleases(trustedNodes(tx), was); err != nil {
-		return err
-	}
 	m.Log.Info(ctx, "Moving the horizon", slog.Uint64("seqno", uint64(record.SeqNo)))
 	tx.SetFlag(kv.FlagSnapshot)
 	return errors.Join(m.counter.put(tx), putCount(tx, count{record.SeqNo, record.Kept}), tables.PutJSON(tx, tables.Horizon, tables.UnitKey(), record))
-}
-
-func trustedNodes(tx *kv.Tx) (ids []synod.NodeID) {
-	tx.ForEach(tables.Nodes, func(key, _ []byte) bool {
-		info, _ := core.Readable[tables.NodeInfo](tx, tables.Nodes, string(key))
-		if info.Status == tables.NodeTrusted {
-			ids = append(ids, synod.NodeID(key))
-		}
-		return true
-	})
-	return ids
-}
-
-// checkReleases holds back the first move for a node of an earlier release, which would go on serving the old
-// transactions. Afterwards no such node can join, so a node that is down does not hold back later moves.
-func (m *Mover) checkReleases(nodes []synod.NodeID, now rows) error {
-	for _, id := range nodes {
-		if now.horizon.at == 0 && id != m.Self && !m.Prunes(id) {
-			return fmt.Errorf("node %s runs an earlier release, or was never reached: replace or remove it", id)
-		}
-	}
-	return nil
 }
 
 // checkFollowers holds back the primary for a node that is reading transactions up to a seqno. On hardware, a node that

@@ -6,8 +6,8 @@
 //
 // Invariants:
 //
-//   - The name and the labels of a released metric do not change.
-//   - It reads the responses of every release. A value that a response lacks has no sample.
+//   - The name and the labels of a released metric change only with an upgrade step.
+//   - It also reads the responses of the last release. A value that a response lacks has no sample.
 //
 // Reading order: series.go, text.go.
 package series

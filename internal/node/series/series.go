@@ -69,7 +69,6 @@ var figures = []struct{ name, path, help string }{
 	{"synod_node_waiting_for_commit", "synod.waiting_for_commit", "Requests that wait for a commit."},
 	{"synod_node_committed_seqno", "synod.committed_seqno", "Sequence number of the last committed transaction."},
 	{"synod_node_signatures_total", "synod.signatures", "Signatures that the node has written."},
-	{"synod_node_signing_us", "synod.signing_us", "Deprecated: the same as synod_node_signing_seconds_total, in microseconds."},
 	{"synod_node_ledger_first_seqno", "synod.ledger_first_seqno", "Transaction from which on the node's ledger has no gap."},
 	{"synod_node_ledger_damaged", "synod.ledger_damaged", "1 if a ledger file is missing or damaged."},
 	{"synod_node_ledger_scrubbed", "synod.ledger_scrubbed", "1 once the node has checked all its ledger files for damage."},

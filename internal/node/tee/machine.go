@@ -125,7 +125,7 @@ func (m Machine) Find(cfg *config.Attestation, log *slog.Logger) (*Guest, error)
 }
 
 // withoutFirmware returns the platform of a process that cannot ask the CPU for reports. Outside
-// the measured image there is none, as in release 0.2.0: nothing has bound a launch document to the
+// the measured image there is none: nothing has bound a launch document to the
 // TPM. A host gains nothing by that: the node's evidence then says that it is virtual.
 func (m Machine) withoutFirmware(cfg *config.Attestation, log *slog.Logger, absent error) (attest.Platform, error) {
 	const hidden = "this machine has Intel TDX, but this process cannot use " + TSMPath + ": mount configfs writable, and give the node CAP_DAC_OVERRIDE; for a packaged unit, see /usr/share/synod/systemd/tdx.conf"

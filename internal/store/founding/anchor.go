@@ -23,7 +23,7 @@ type Anchor struct {
 	Hardware   bool        `json:"hardware"` // the node that responded ran on hardware
 	Tables     Digests     `json:"tables"`
 
-	// Nodes up to 0.5.0 show none of the fields below.
+	// An anchor that a member has kept from a node up to 0.5.0 has none of the fields below.
 
 	// Views has the first transaction of each of the last views. It shows where another history branches off.
 	Views []synod.TxID `json:"views,omitempty"`

@@ -47,7 +47,7 @@ func Check(row *tables.Founding, want Expected) (*Checked, error) {
 		return nil, errors.New("the policy names no code")
 	}
 	if row == nil {
-		return nil, errors.New("the node shows no founding statement: recover with a release that is newer than 0.2.0")
+		return nil, errors.New("the node shows no founding statement: start the recovery again, with a node of this release")
 	}
 	if !row.Evidence.OfNode() {
 		return nil, fmt.Errorf(EvidenceRefused+"%w: no node makes %.40q", attest.ErrUnsupported, row.Evidence.Format)

@@ -61,8 +61,8 @@ type Firmware struct {
 	// Evaluation is the tcbEvaluationDataNumber of the collateral by which the firmware was up to date. It is 0
 	// if it was out of date, and if no policy accepts the machine: without collateral, or without SEPT_VE_DISABLE.
 	Evaluation uint32 `json:"tcb_evaluation,omitempty"`
-	// OutOfDateEvaluation and TCBDate are for firmware that was out of date. Release 0.3.0 drops them,
-	// and would take a number in Evaluation as proof that the firmware was up to date.
+	// OutOfDateEvaluation and TCBDate are for firmware that was out of date. Evaluation cannot
+	// have that number, because it proves that the firmware was up to date.
 	OutOfDateEvaluation uint32 `json:"out_of_date_evaluation,omitempty"`
 	TCBDate             string `json:"tcb_date,omitempty"`
 }

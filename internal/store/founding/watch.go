@@ -16,7 +16,7 @@ const (
 	GroupJoinPolicy   = "join_policy"
 	GroupApplication  = "application"
 	GroupNodes        = "nodes"
-	GroupRequests     = "requests" // members' proposals and ballots; not from nodes up to 0.3.0
+	GroupRequests     = "requests" // members' proposals and ballots
 )
 
 // Watch is the response to GET /node/watch. All of it describes one committed state, and Root ties
@@ -28,9 +28,9 @@ type Watch struct {
 	// digest, it also shows a change that was undone.
 	Written map[string]map[string]synod.SeqNo `json:"written"`
 
-	// Rows has those of the groups that the caller asks for. Nodes up to 0.4.0 show none.
+	// Rows has those of the groups that the caller asks for.
 	Rows []Row `json:"rows,omitempty"`
-	// Open and BeforeOpen come with the rows of all RuleTables. Since 0.6.0, the anchor has them too.
+	// Open and BeforeOpen come with the rows of all RuleTables. The anchor has them too, but programs of 0.6.0 read them here.
 	Open       []string   `json:"open,omitempty"`
 	BeforeOpen synod.TxID `json:"before_open,omitzero"`
 }

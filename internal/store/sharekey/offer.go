@@ -27,7 +27,7 @@ type Offer struct {
 	Evidence        tables.QuoteInfo `json:"evidence"`         // evidence for the node's key
 
 	// Shares has the SHA-256 of each member's encrypted share. Nothing in a share names its service, so a
-	// server in between could hand a member the share of another one. Release 0.2.0 does not send these fields.
+	// server in between could hand a member the share of another one.
 	Shares          map[synod.MemberID]tables.Bytes `json:"shares,omitempty"`
 	SharesSignature tables.Bytes                    `json:"shares_signature,omitempty"` // over Key and Shares, like Signature
 }

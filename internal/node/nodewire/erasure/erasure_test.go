@@ -43,9 +43,9 @@ func TestReportBeforeTheFirstMove(t *testing.T) {
 	if got != nil {
 		t.Errorf("without a vote: got %+v, want no report", got)
 	}
-	voted := &nodewire.Retention{UpTo: 7, Waiting: "node " + synod.NodeID(strings.Repeat("ab", 32)).String() + " is of an earlier release"}
+	voted := &nodewire.Retention{UpTo: 7, Waiting: "node " + synod.NodeID(strings.Repeat("ab", 32)).String() + " does not have the transactions yet"}
 	got = erasure.Of([]erasure.Node{{Name: "node 1", Responded: true, Retention: voted}})
-	const want = "Nothing is erased yet. Retention waits on node 1: node abababababab is of an earlier release. Members have voted to let transactions up to 7 go."
+	const want = "Nothing is erased yet. Retention waits on node 1: node abababababab does not have the transactions yet. Members have voted to let transactions up to 7 go."
 	if got.Describe(erasure.Rows) != want {
 		t.Errorf("got %q, want %q", got.Describe(erasure.Rows), want)
 	}

@@ -66,7 +66,7 @@ type Report struct {
 }
 
 // Check judges a service by its nodes, the primary first. past has earlier samples, the oldest first.
-// Without them, warnings do not say how many days are left. Nodes up to release 0.4.0 report only their disk.
+// Without them, warnings do not say how many days are left.
 func Check(nodes []Node, past []Sample, now time.Time) Report {
 	r := Report{Now: Sample{At: now, State: math.NaN(), DiskFree: math.NaN()}, Paused: paused(nodes)}
 	r.checkState(nodes, past)

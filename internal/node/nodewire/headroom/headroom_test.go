@@ -29,7 +29,7 @@ func TestCheck(t *testing.T) {
 		past    []Sample
 		want    string // the start of the report
 	}{
-		"a node of 0.4.0":       {metrics{}, ago(12, 1, 1), ""},
+		"no known limit":        {metrics{}, ago(12, 1, 1), ""},
 		"room":                  {state(80, 0), nil, ""},
 		"nearly full":           {state(81, 0), nil, "memory NearlyFull the state takes 81" + limit + ". Delete data"},
 		"full":                  {state(99, 0), nil, "full the state takes 99" + limit + ", and writes that do not fit into the rest are refused. Delete data"},
@@ -55,7 +55,7 @@ func TestCheck(t *testing.T) {
 			"paused node 1 has paused a part (index), because the disk is full",
 		},
 	} {
-		// The primary is of release 0.4.0, and has the larger disk.
+		// The primary knows no limit, and has the larger disk.
 		r := Check([]Node{{"a", "node 0", disk(900, 1000)}, {"b", "node 1", tt.metrics}}, tt.past, now)
 		for _, w := range []Warning{r.Memory, r.Disk} {
 			if w.Forecast != strings.Contains(w.Message, " left") {
