@@ -110,7 +110,6 @@ func hasOtherContents(name string, contents []byte) bool {
 
 // get proves the entry of r's transaction, or else the newest one of its collection.
 func (n *access) get(cmd *cobra.Command, r *wire.Record) (entries.Proven, error) {
-	n.history.onlyProves = r.TransactionID != ""
 	l, err := n.connect(cmd)
 	if err != nil {
 		return entries.Proven{}, err

@@ -31,8 +31,6 @@ type history struct {
 	service *client.Service
 	stored  synod.SeqNo // how far file reaches, as far as this command knows
 	members string      // that file has, as far as this command knows
-	// onlyProves is set for a command that reads one named transaction. No rollback makes its receipt false.
-	onlyProves bool
 }
 
 // historyKey is the key of a command's *history in its context.
@@ -56,14 +54,16 @@ func (h *history) connect(ctx context.Context, opts []client.Option) (*client.Se
 	}
 	service, err := h.conn.Connect(ctx, withState...)
 	if state != nil && isUnconfirmed(err) {
-		return h.connectUnconfirmed(ctx, opts, err)
+		return nil, hint.Add(err, fmt.Sprintf("the node may be behind the history in %s. Name another one with --url, or try again later. "+
+			"To read what it has, pass --state %s", h.file, noState))
 	}
 	if err != nil {
 		return nil, err
 	}
 	h.service = service
 	// Now, because the command may run for days, or be killed.
-	if err := h.unlessDefault(h.save(ctx)); err != nil {
+	err = h.refuse(h.save(ctx))
+	if err != nil {
 		service.Close()
 		return nil, err
 	}
@@ -71,22 +71,9 @@ func (h *history) connect(ctx context.Context, opts []client.Option) (*client.Se
 }
 
 // isUnconfirmed reports whether a node responds, but cannot serve. So does a follower that is behind the
-// remembered root, and cannot ask the primary whether that is a rollback.
+// remembered root, and cannot ask the primary whether that is a rollback. A host can cause this state.
 func isUnconfirmed(err error) bool {
 	return synod.HasStatus(err, http.StatusServiceUnavailable) && client.StageOf(err) == client.StageConnection
-}
-
-// connectUnconfirmed lets scripts of release 0.3.0 still get a receipt from such a node. A host can cause
-// this state, so no command that writes, or that needs the newest entries, may go on.
-func (h *history) connectUnconfirmed(ctx context.Context, opts []client.Option, cause error) (*client.Service, error) {
-	if !h.onlyProves || h.named != "" {
-		return nil, hint.Add(cause, fmt.Sprintf("the node may be behind the history in %s. Name another one with --url, or try again later. "+
-			"To read what it has, pass --state %s", h.file, noState))
-	}
-	command.Warn(h.conn.Env(), "the node cannot confirm that it continues the history in %s, so a rollback can go unnoticed. "+
-		"To make this an error, name that file with --state", h.file)
-	h.file = ""
-	return h.conn.Connect(ctx, opts...)
 }
 
 // load sets h.file, and returns the state to begin with, or nil.
@@ -94,7 +81,7 @@ func (h *history) load(ctx context.Context, opts []client.Option) (*client.State
 	files := []stateFile{stateFile(h.named)}
 	if h.named == "" {
 		if h.conn.Env().State() == "" {
-			return nil, h.unlessDefault(errors.New("there is no home directory"))
+			return nil, h.refuse(errors.New("there is no home directory"))
 		}
 		keys, err := h.keys(ctx, opts)
 		if err != nil {
@@ -116,7 +103,7 @@ func (h *history) load(ctx context.Context, opts []client.Option) (*client.State
 			err = h.file.Advance(ctx, *state)
 		}
 		if err != nil || state != nil {
-			return state, h.unlessDefault(err)
+			return state, h.refuse(err)
 		}
 	}
 	return nil, nil
@@ -180,8 +167,8 @@ func (h *history) save(ctx context.Context) error {
 	return nil
 }
 
-// unlessDefault turns a failure of the default file into a warning: released scripts run without a home.
-func (h *history) unlessDefault(err error) error {
+// refuse returns the error of a command that cannot remember the history, or nil if err is nil.
+func (h *history) refuse(err error) error {
 	if err == nil {
 		return nil
 	}
@@ -189,12 +176,8 @@ func (h *history) unlessDefault(err error) error {
 	if h.named != "" {
 		return fmt.Errorf("--state: %w", err)
 	}
-	h.warn(err)
-	return nil
-}
-
-func (h *history) warn(err error) {
-	command.Warn(h.conn.Env(), "the ledger's history is not remembered, so a rollback can go unnoticed: %s. Pass --state FILE, or --state %s", err, noState)
+	return hint.Add(fmt.Errorf("the ledger's history cannot be remembered: %w", err),
+		"name a file that lasts with --state FILE. With --state "+noState+", the command goes on, and a rollback can go unnoticed")
 }
 
 // catchUp fetches the newest root, because imports and lists get no root with their entries.
@@ -221,7 +204,8 @@ func (h *history) finish(ctx context.Context, err error) error {
 	ctx = context.WithoutCancel(ctx) // Ctrl-C is the usual end of a long import
 	err = h.catchUp(ctx, err)
 	if failed := h.save(ctx); failed != nil {
-		h.warn(failed) // the command's writes are committed, so it must not fail
+		// The command's writes are committed, so it must not fail.
+		command.Warn(h.conn.Env(), "the ledger's history is not remembered, so a rollback can go unnoticed: %s. Pass --state FILE, or --state %s", failed, noState)
 	}
 	refused, isIdentity := errors.AsType[*client.IdentityError](err)
 	switch {

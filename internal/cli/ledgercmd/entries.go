@@ -2,7 +2,6 @@ package ledgercmd
 
 import (
 	"context"
-	"errors"
 	"os"
 	"path/filepath"
 	"slices"
@@ -16,33 +15,6 @@ import (
 
 func ledgerTrustFlags(env *command.Env, c *cobra.Command) *command.Trust {
 	return command.NewOfflineTrust(env, c, "current certificate of the ledger's service, PEM")
-}
-
-// entryChecker is Trust.LedgerChecker for show and export.
-//
-// Released scripts read any ledger with these commands, while SYNOD_SERVICE_CERT names the service that they call.
-// So that variable does not refuse another service's ledger. If it does not fit, a warning says so, and no
-// entry names a trusted key.
-func entryChecker(env *command.Env, cmd *cobra.Command, trust *command.Trust) (ledgercheck.Checker, error) {
-	checker, err := trust.LedgerChecker(cmd.Context())
-	if trust.ServiceCert == "" || trust.Policy != "" || cmd.Flags().Changed("service-cert") || cmd.Flags().Changed("successions") {
-		return checker, err
-	}
-	warn := func(cause error) {
-		command.Warn(env, "%s, from SYNOD_SERVICE_CERT: %v. Anybody could have written these entries: pass --service-cert to refuse them", trust.ServiceCert, cause)
-	}
-	if err != nil {
-		warn(err)
-		return ledgercheck.Inspect, nil
-	}
-	return func(ctx context.Context, o ledgercheck.Options, dirs ...string) (*ledgercheck.Report, error) {
-		r, err := checker(ctx, o, dirs...)
-		if !errors.As(err, new(*ledgercheck.Mismatch)) {
-			return r, err
-		}
-		warn(err)
-		return ledgercheck.Inspect(ctx, o, dirs...)
-	}, nil
 }
 
 // checkedEntry is an entry as show and export print it.

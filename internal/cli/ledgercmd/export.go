@@ -31,8 +31,7 @@ need not exist. Entries that retention has removed are left out, with a note.
 The entries are first verified with --service-cert, whose fingerprint is then in
 "trusted". Without it, the files are only checked for consistency. Entries after
 the last signature have "signed": false, and that signature itself has null.
-Exit code 3: the files were damaged or changed, or are of another service.
-If only SYNOD_SERVICE_CERT names another service, a warning says so instead.` + formsHelp,
+Exit code 3: the files were damaged or changed, or are of another service.` + formsHelp,
 		Example: "  synod ledger export workspace/0.ledger --table public:records --out records.jsonl",
 		Args:    command.Args(cobra.MinimumNArgs(1)),
 	}
@@ -42,7 +41,7 @@ If only SYNOD_SERVICE_CERT names another service, a warning says so instead.` + 
 	out := c.Flags().String("out", "", "write to this file instead of standard output")
 	trust := ledgerTrustFlags(env, c)
 	c.RunE = func(cmd *cobra.Command, paths []string) error {
-		checker, err := entryChecker(env, cmd, trust)
+		checker, err := trust.LedgerChecker(cmd.Context())
 		if err != nil {
 			return err
 		}

@@ -103,7 +103,7 @@ another service.` + formsHelp,
 		if err != nil {
 			return command.Usagef(cmd, "%w", err)
 		}
-		checker, err := entryChecker(env, cmd, trust)
+		checker, err := trust.LedgerChecker(cmd.Context())
 		if err != nil {
 			return err
 		}
