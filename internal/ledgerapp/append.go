@@ -86,10 +86,7 @@ func appendEntry(c *app.Context, in newEntry) (out wire.Appended, err error) {
 	}
 	out.CollectionID = e.CollectionID
 	if in.Wait {
-		// The contents would not fit into the record of a key, so withProof adds them. Without a key, a follower of 0.3.0 does not.
-		if c.Request.Header.Has(keyHeader) {
-			r.Contents = ""
-		}
+		r.Contents = "" // they would not fit into the record of an idempotency key, so withProof adds them
 		out.ApplicationClaims = []wire.Claim{r.claim()}
 	}
 	return out, nil

@@ -110,12 +110,6 @@ func unwritten(resp *app.Response) *app.Response {
 	switch {
 	case cause.Code == synod.CodeFrontendNotOpen:
 		fail(resp, synod.Errorf(503, cause.Code, "Nothing was written: the ledger is not open on this node yet. Retry the batch."))
-	case resp.Status == 404 && strings.HasPrefix(cause.Message, "Unknown path"):
-		fail(resp, synod.Errorf(503, synod.CodeNodeCannotHandleRequest,
-			"Nothing was written: the primary is of an older release, which takes no batches. Retry after its upgrade."))
-	case resp.Status == 400 && wire.RefusesPacks(cause.Message):
-		fail(resp, synod.Errorf(503, synod.CodeNodeCannotHandleRequest,
-			"Nothing was written: the primary is of an older release, which packs no lines. Retry after its upgrade."))
 	case resp.Status == 504:
 		fail(resp, synod.Errorf(503, synod.CodeNodeCannotHandleRequest, "Nothing was written: the primary did not respond. Retry the batch."))
 	}

@@ -228,8 +228,6 @@ func TestABatchSucceedsOnlyIfAllLinesAreCommitted(t *testing.T) {
 		"full later":  {[]*app.Response{checked, first, failed(507, synod.CodeStoreFull, "Full.")}, 507, "1 of its 2 entries"},
 		"not open":    {[]*app.Response{closed()}, 503, "not open"},
 		"closed now":  {[]*app.Response{checked, closed()}, 503, "not open"},
-		"old primary": {[]*app.Response{failed(404, synod.CodeResourceNotFound, "Unknown path: /batches.")}, 503, "older release"},
-		"no packs":    {[]*app.Response{failed(400, synod.CodeInvalidQueryParameterValue, `This route has no parameter "packed".`)}, 503, "older release"},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			resp := new(front).intercept(&app.Request{Method: "POST", Path: "/app/batches", Body: []byte("1\n2")}, func(req *app.Request) *app.Response {

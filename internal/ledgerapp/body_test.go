@@ -82,11 +82,8 @@ func wantClaimOfX(t *testing.T, a *apptest.Answer) {
 	}
 }
 
-// A forwarded request passes only the follower's interceptor. That of 0.3.0 leaves UTF-16 as it is, and adds the
-// contents to a claim only if the request has an idempotency key.
-func TestAPrimaryServesAnOlderFollower(t *testing.T) {
-	f := startApp(t, New().Intercept(nil), wire.Private)
-	wantClaimOfX(t, f.admin.Post("/transactions"+v+"&waitForCommit=true", `{"contents":"x"}`))
+func TestListsInUTF16AreLimitedToo(t *testing.T) {
+	f := start(t, wire.Private)
 	long := inUTF16(`{"roles":[` + strings.Repeat("{},", listMax) + `{}]}`)
 	wantMessage(t, f.admin.Put("/roles"+v, long).Expect(400), "more than 1000 elements")
 }

@@ -113,7 +113,7 @@ func (v validity) withToken(payload []byte, now time.Time) validity {
 const lastSecond = 253402300799
 
 // statedDates are the dates of a certificate, as the administrator who adds it has read them. They are in the
-// query, where nodes of earlier releases ignore them.
+// query, so that the body keeps Azure's form.
 type statedDates struct {
 	NotBefore string `query:"notBefore,optional" json:"-"`
 	NotAfter  string `query:"notAfter,optional" json:"-"`
@@ -141,7 +141,7 @@ func listCredentials(tx app.Tx, visit func(app.UserCredential)) (err error) {
 	tx.ForEach(validityMap, func(id, value []byte) bool {
 		var u user
 		u, err = userOf(tx, string(id))
-		if len(u.Roles) > 0 { // members and earlier releases remove a user without its dates
+		if len(u.Roles) > 0 { // members remove a user without its dates
 			visit(decodeValidity(value).describe(u.id))
 		}
 		return err == nil

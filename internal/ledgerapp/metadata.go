@@ -9,7 +9,7 @@ import (
 	"synod/internal/ledgerapp/wire"
 )
 
-// metadataMap has one key. It is apart from recordsMap, where nodes of 0.3.0 would read any addition as a tag.
+// metadataMap has one key. It is apart from recordsMap, in whose value any addition would be a tag.
 const metadataMap = "private:synod.metadata"
 
 // metadata is a value of metadataMap.

@@ -35,7 +35,7 @@ func TestAProofCoversWriterTimeAndTags(t *testing.T) {
 	other := f.add("&tags=a,b", "x")
 
 	if plain := f.ready("/transactions/" + id + "/receipt" + v).Body(); strings.Contains(plain, "metadata") {
-		t.Errorf("a response that release 0.3.0 cannot read: %s", plain)
+		t.Errorf("a response with metadata that nobody has asked for: %s", plain)
 	}
 	proofOf := func(id string) wire.Record {
 		r, err := wire.ParseRecord([]byte(f.ready("/transactions/" + id + "/receipt" + v + "&metadata=true").Body()))

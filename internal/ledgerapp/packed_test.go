@@ -119,7 +119,6 @@ func TestEachPackMustBeCommittedButMayBeOfAnotherView(t *testing.T) {
 	}{
 		"after an election":     {[]*app.Response{replayed, step("3.9", synod.TxCommitted)}, 200},
 		"no primary":            {[]*app.Response{refusal(synod.Errorf(503, synod.CodeInternalError, "No primary."))}, 503},
-		"primary of 0.4.0":      {[]*app.Response{refusal(synod.Errorf(400, synod.CodeInvalidQueryParameterValue, `This route has no parameter "packed".`))}, 503},
 		"pending":               {[]*app.Response{step("2.5", synod.TxPending)}, 504},
 		"expired":               {[]*app.Response{replayed, expired}, 410},
 		"expired after a write": {[]*app.Response{step("2.5", synod.TxCommitted), expired}, 503},

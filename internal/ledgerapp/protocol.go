@@ -131,7 +131,7 @@ func addVersion(req *app.Request) {
 
 // serveAzure turns waitForCommit into the node's own way to wait, and gives errors Azure's form.
 func serveAzure(req *app.Request, next func(*app.Request) *app.Response) *app.Response {
-	req.Body = bytes.TrimPrefix(req.Body, []byte("\uFEFF")) // a primary of 0.3.0 would refuse it
+	req.Body = bytes.TrimPrefix(req.Body, []byte("\uFEFF")) // as 0.6.0 does: a retry with an idempotency key needs the same body on each node
 	waits := waitsForCommit(req)
 	if waits {
 		req.Header = slices.Clone(req.Header)

@@ -69,7 +69,7 @@ func statusOf(c *app.Context, in ofTransaction) (wire.Status, error) {
 
 type receiptQuery struct {
 	ofTransaction
-	// Metadata must be asked for, because synod of 0.3.0 refuses a saved response with a field that it does not know.
+	// Metadata must be asked for, because Azure's response lacks it, and it names the writer to whoever gets the receipt.
 	Metadata bool `query:"metadata,optional"`
 }
 

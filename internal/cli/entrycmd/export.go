@@ -114,10 +114,7 @@ func exportTo(ctx context.Context, env *command.Env, l *entries.Ledger, name str
 func warnOfExport(ctx context.Context, env *command.Env, l *entries.Ledger, o entries.ExportOptions, result entries.Exported) {
 	noteHorizon(ctx, env, l, o.Query)
 	if result.WithoutMetadata > 0 {
-		command.Warn(env, "no writer, time or tags are proved for %s that a node of release 0.3.0 wrote or served", command.Counted(result.WithoutMetadata, "entry"))
-	}
-	if result.Uncounted {
-		command.Warn(env, "a node of release 0.3.0 cannot count entries, so lines that were removed from %s would not be noticed", result.File)
+		command.Warn(env, "no writer, time or tags are proved for %s: the node has sent none. Only entries that release 0.3.0 wrote lack them", command.Counted(result.WithoutMetadata, "entry"))
 	}
 	collection := o.Query.Get("collectionId")
 	if result.Entries > 0 || collection == "" {

@@ -14,8 +14,8 @@ import (
 // importFlags are the flags of synod entry import.
 type importFlags struct {
 	entries.ImportOptions
-	raw, follow bool
-	rejects     string
+	follow  bool
+	rejects string
 }
 
 func newImport(env *command.Env) *cobra.Command {
@@ -30,12 +30,12 @@ command succeeds.
 Run the command again to resume, or after a file has grown or was rotated. The ledger
 knows a file by its first entry, or by --source, and counts its entries. With --format
 jsonl, text or csv, a half-written last line waits for the next run, and a file can be
-empty. Without --format, and with --raw, both are errors.
+empty. Without --format, and with --format raw, both are errors.
 
 For a log, pass --overlap keep, and name all its files, the oldest first. The ledger then
 knows a file by its place in the log, so equal lines of two files or users are both stored.`,
 		Example: `  synod entry import entries.jsonl
-  synod entry import events.jsonl --raw --collection events
+  synod entry import events.jsonl --format raw --collection events
   synod entry import app.log.2.gz app.log.1 app.log --format text --collection app --overlap keep
   tail -F app.log | synod entry import - --follow --format text --collection app`,
 		Args: command.Args(cobra.MinimumNArgs(1)),
@@ -93,7 +93,6 @@ func newImportFlags(c *cobra.Command) *importFlags {
 	o := &importFlags{}
 	f := c.Flags()
 	f.StringVar((*string)(&o.Format), "format", string(entries.FormatEntries), "what becomes an entry: entries, raw, jsonl (a line of a JSON log), text (a line), csv (a row) or json-array (an element)")
-	f.BoolVar(&o.raw, "raw", false, "store each line of JSON as the contents of an entry; the same as --format raw")
 	f.StringVar(&o.Defaults.CollectionID, "collection", wire.DefaultCollection, "collection of the lines that name none")
 	f.StringSliceVar(&o.Defaults.Tags, "tag", nil, "add this tag to each entry; may be repeated")
 	f.StringVar(&o.Source, "source", "", "name by which the ledger knows the file, instead of its first entry")
@@ -109,12 +108,6 @@ func newImportFlags(c *cobra.Command) *importFlags {
 }
 
 func (o *importFlags) check(cmd *cobra.Command, names []string) error {
-	if o.raw && cmd.Flags().Changed("format") && o.Format != entries.FormatRaw {
-		return command.Usagef(cmd, "both --raw and --format name a format: pass one")
-	}
-	if o.raw {
-		o.Format = entries.FormatRaw
-	}
 	o.LookbackChosen = cmd.Flags().Changed("lookback")
 	if err := o.Check(len(names)); err != nil {
 		return command.Usagef(cmd, "%w", err)

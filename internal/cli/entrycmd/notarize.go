@@ -50,7 +50,7 @@ as long as you need the proof, and delete it to cut the link to the entry.`,
 	f.StringSliceVar(&o.entry.Tags, "tag", nil, "tag of the entries; may be repeated")
 	f.StringVar(&o.receipt, "receipt", "", "save the receipt of the one file in this new file")
 	f.StringVar(&o.receiptDir, "receipt-dir", "", "save each receipt in this directory, as NAME.receipt.json")
-	f.BoolVar(&o.metadata, "metadata", true, "let saved receipts also prove the writer, time and tags; release 0.3.0 cannot read them")
+	f.BoolVar(&o.metadata, "metadata", true, "let saved receipts also prove the writer, time and tags")
 	f.StringVar(&o.saltFile, "salt", "", "make a salt for the one file, and save it in this new file")
 	c.RunE = func(cmd *cobra.Command, files []string) error {
 		if err := o.checkFlags(cmd, files); err != nil {
@@ -165,8 +165,7 @@ func (o *notarizer) notarize(ctx context.Context, l *entries.Ledger, p *command.
 		return err
 	}
 	if e.Writer == "" {
-		command.Warn(o.env, "the receipt of %s proves no writer or time: this user may not read, or the node is of release 0.3.0. "+
-			"Such a node indexes no digests, so do not count on `synod entry find`: keep the receipt", e.TransactionID)
+		command.Warn(o.env, "the receipt of %s proves no writer or time, because this user may not read", e.TransactionID)
 	}
 	out := newNotarized(file, d, e.Entry, e.Signer.Trusted)
 	out.Receipt = o.receiptOf(file)

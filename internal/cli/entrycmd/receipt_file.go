@@ -16,7 +16,7 @@ func addReceiptFile(c *cobra.Command) *entries.ReceiptFile {
 	var file entries.ReceiptFile
 	f := c.Flags()
 	f.StringVar(&file.Name, "receipt", "", "save the receipt in this new file; it includes the contents")
-	f.BoolVar(&file.Metadata, "metadata", false, "let the saved receipt also prove the writer, time and tags; release 0.3.0 cannot read it")
+	f.BoolVar(&file.Metadata, "metadata", false, "let the saved receipt also prove the writer, time and tags")
 	f.BoolVar(&file.Hidden, "hide-contents", false, "put only a digest of the entry into the saved receipt")
 	return &file
 }

@@ -140,7 +140,7 @@ enabled_operator_features.`,
 	return c
 }
 
-// compareWithCommit says what a copy lacks. Nodes of earlier releases send only complete files, which may be months old.
+// compareWithCommit says what a copy lacks. CCF's nodes send only complete files, which may be months old.
 // It returns the last committed transaction, or nil if the node does not name it.
 func compareWithCommit(ctx context.Context, env *command.Env, cl *client.Client, end synod.TxID) *synod.TxID {
 	commit, err := nodewire.ReadCommit(ctx, cl.Get)

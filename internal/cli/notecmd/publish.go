@@ -21,7 +21,7 @@ var errUnsupported = errors.New("this service's nodes cannot store comments, sou
 func explain(err error) error {
 	refusal, ok := errors.AsType[*synod.Error](err)
 	if ok && refusal.Code == synod.CodeResourceNotFound {
-		return hint.Add(errUnsupported, "upgrade the nodes to a release after 0.3.0. Until then, tell the others with synod proposal vote --comment")
+		return hint.Add(errUnsupported, "CCF's nodes lack this. Tell the others with synod proposal vote --comment")
 	}
 	return err
 }

@@ -27,7 +27,7 @@ func refusing(t *testing.T, status int, code string) *client.Client {
 	return cl
 }
 
-func TestOnlyAnOldNodeCountsAsOneWithoutNotes(t *testing.T) {
+func TestOnlyANodeWithoutTheRouteCountsAsOneWithoutNotes(t *testing.T) {
 	id := strings.Repeat("a", 64)
 	old := refusing(t, 404, "ResourceNotFound")
 	found, err := Read(t.Context(), old, id, nil)

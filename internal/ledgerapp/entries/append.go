@@ -26,7 +26,7 @@ func Check(e wire.Entry) error {
 // ReceiptFile says where and how a receipt is saved.
 type ReceiptFile struct {
 	Name     string // if empty, none is saved
-	Metadata bool   // also prove the writer, time and tags, in a field that synod of 0.3.0 refuses
+	Metadata bool   // also prove the writer, time and tags
 	Hidden   bool   // replace the entry by its digest
 }
 
@@ -40,7 +40,7 @@ func (f ReceiptFile) Save(p wire.Proof) error {
 	case !f.Metadata:
 		p.Metadata = nil
 	case p.Metadata == nil:
-		return hint.Add(fmt.Errorf("entry %s has no writer or time: a node of release 0.3.0 wrote or served it", p.TransactionID), "save its receipt without --metadata")
+		return hint.Add(fmt.Errorf("the node has sent no writer or time for entry %s. Only entries that release 0.3.0 wrote lack them", p.TransactionID), "save its receipt without --metadata")
 	}
 	return wholefile.Write(f.Name, jsonLine(p), 0o600)
 }

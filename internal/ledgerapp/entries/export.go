@@ -43,7 +43,6 @@ type Exported struct {
 	Complete synod.TxID `json:"completeUpTo,omitzero"`
 
 	WithoutMetadata int64 `json:"-"` // new lines that should have it, and do not
-	Uncounted       bool  `json:"-"` // the node could not say whether the file had lost lines
 }
 
 // Export writes committed entries to out, in the ledger's order.
@@ -72,14 +71,13 @@ type exporter struct {
 	lastPlace       InPack     // of the last line that was kept
 	kept, added     int64      // entries, or lines of packs
 	withoutMetadata atomic.Int64
-	uncounted       bool
 
 	previous *manifest.Line // the last manifest in the file
 	tail     tail           // what follows it
 }
 
 func (x *exporter) result(name string) Exported {
-	result := Exported{Exported: x.added, Entries: x.kept + x.added, File: name, WithoutMetadata: x.withoutMetadata.Load(), Uncounted: x.uncounted}
+	result := Exported{Exported: x.added, Entries: x.kept + x.added, File: name, WithoutMetadata: x.withoutMetadata.Load()}
 	if x.previous != nil {
 		result.Complete = x.previous.Manifest.Last
 	}

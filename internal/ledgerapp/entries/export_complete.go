@@ -79,10 +79,6 @@ func (x *exporter) nextManifest(ctx context.Context, end synod.TxID) (next manif
 		previous = x.previous.Manifest.ID()
 	}
 	res, err := x.Call(ctx, client.Request{Method: http.MethodPost, Path: path("manifests", query)})
-	if lacksRoute(err) {
-		return next, hint.Add(errors.New("the ledger writes no manifests: its primary runs release 0.3.0 or an earlier one"),
-			"upgrade the ledger, or export with --receipts, which do not prove that the export is complete")
-	}
 	if err != nil {
 		return next, err
 	}
@@ -117,8 +113,7 @@ func (x *exporter) entriesOf(ctx context.Context, m manifest.Manifest) (text []b
 	if m.Entries == 0 {
 		return nil, nil
 	}
-	differs := hint.Add(report.Unverified(fmt.Errorf("up to %s, the node lists other entries than the ledger's manifest proves", m.Last)),
-		"a node of release 0.3.0 lists no writers and times: finish the upgrade, and run the command again")
+	differs := report.Unverified(fmt.Errorf("up to %s, the node lists other entries than the ledger's manifest proves", m.Last))
 	query := maps.Clone(x.Query)
 	query.Set("fromTransactionId", synod.TxID{View: m.Last.View, SeqNo: m.First}.String()) // its view does not count
 	query.Set("toTransactionId", m.Last.String())

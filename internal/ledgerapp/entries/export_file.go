@@ -232,10 +232,6 @@ func (x *exporter) checkCount(ctx context.Context, entries int64) error {
 	for link := path("entryCount", query); link != ""; {
 		var part manifest.Count
 		err := x.read(ctx, link, &part)
-		if lacksRoute(err) {
-			x.uncounted = true
-			return nil
-		}
 		if err != nil {
 			return err
 		}
@@ -260,9 +256,6 @@ func (x *exporter) selectionUpTo(end synod.TxID) url.Values {
 	query.Set("toTransactionId", end.String())
 	return query
 }
-
-// lacksRoute reports whether an error is that of an older node for a new route.
-func lacksRoute(err error) bool { return refusal(err).Code == synod.CodeResourceNotFound }
 
 // checkLine checks that a line is from this ledger and this query, and returns its transaction.
 func (x *exporter) checkLine(ctx context.Context, text []byte) (synod.TxID, error) {

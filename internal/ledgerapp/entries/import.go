@@ -64,14 +64,14 @@ func (o *ImportOptions) Check(inputs int) error {
 func (o *ImportOptions) jsonLines() bool { return formats[o.Format] == logfile.JSONLines }
 
 // wholeFiles reports whether an input that is empty, is cut off or begins with NUL bytes is an error.
-// Scripts for 0.3.0 rely on that to notice a failed producer or download.
+// Files of these formats do not grow, so such an input shows that a producer or a download has failed.
 func (o *ImportOptions) wholeFiles() bool { return o.Format == FormatEntries || o.Format == FormatRaw }
 
 // finished reports whether nothing of an input may wait for a later run.
 func (o *ImportOptions) finished() bool { return o.Finished || o.wholeFiles() }
 
 // strict reports whether a file must fit the one source that its first entry or --source names.
-// Scripts for 0.3.0 rely on that error to notice a changed file.
+// Such a file is not rotated, so one that does not fit was changed.
 func (o *ImportOptions) strict() bool { return o.wholeFiles() && o.Overlap == "" }
 
 // Imported is the result for one input.

@@ -77,7 +77,7 @@ func (im *importer) commit(ctx context.Context, entries []sourceEntry, packed bo
 			// A pipeline fails at an election just as at a refused entry. A single call outlasts an
 			// election, so its error is final. CodeSequence only means that the source has moved meanwhile.
 			if _, err := im.Call(ctx, requests[0]); err != nil && refusal(err).Code != wire.CodeSequence {
-				return LineError{entries[done].line, adviseOnPacks(err)}
+				return LineError{entries[done].line, err}
 			}
 			requests = requests[1:]
 		}
@@ -124,12 +124,4 @@ func packOf(entries []sourceEntry) (pack wire.Pack) {
 		}
 	}
 	return pack
-}
-
-// adviseOnPacks explains why a node refuses a pack.
-func adviseOnPacks(err error) error {
-	if !wire.RefusesPacks(refusal(err).Message) {
-		return err
-	}
-	return hint.Add(err, "a node of release 0.4.0 cannot count the lines of a pack: upgrade the ledger, or run the command again without --packed")
 }

@@ -90,7 +90,7 @@ func (o *ImportOptions) parseEntry(text []byte) (wire.Entry, error) {
 		return e, fmt.Errorf("%w: it has %.80q, but --collection is %.80q", errOtherCollection, *r.CollectionID, e.CollectionID)
 	}
 	if err != nil {
-		return e, hint.Add(err, "a line has contents, and may have collectionId and tags. With --raw, any line of JSON becomes the contents of an entry")
+		return e, hint.Add(err, "a line has contents, and may have collectionId and tags. With --format raw, any line of JSON becomes the contents of an entry")
 	}
 	if r.CollectionID != nil {
 		e.CollectionID = *r.CollectionID

@@ -155,13 +155,6 @@ func TestPacksEndAtLinesThatDoNotFit(t *testing.T) {
 	}
 	file := fileWith("entries", text, time.Time{})
 	o := ImportOptions{Format: FormatEntries, Packed: true}
-	u.noPacks = true
-	if err := u.run(o, 0, file); !strings.Contains(hint.Of(err), "without --packed") {
-		t.Errorf("a node of 0.4.0: got %v", err)
-	}
-	u.mu.Lock()
-	u.noPacks = false
-	u.mu.Unlock()
 	testkit.NoError(t, u.run(o, 0, file))
 	if got, entries := u.stored(); !slices.Equal(got, want) || entries != 5 {
 		t.Errorf("got %.20q in %d entries", got, entries)

@@ -35,7 +35,6 @@ type mockLedger struct {
 	sources    map[string]wire.Source
 	beforeKill int // the number of entries after which kill is called
 	kill       func()
-	noPacks    bool // as in release 0.4.0
 }
 
 func newMockLedger(t *testing.T) *mockLedger {
@@ -82,10 +81,6 @@ func (m *mockLedger) write(w http.ResponseWriter, r *http.Request, user string) 
 	e := wire.Entry{CollectionID: query.Get("collectionId"), Writer: user, Time: wire.FormatTime(m.now)}
 	err := json.NewDecoder(r.Body).Decode(&e)
 	source := m.sources[query.Get("source")]
-	if m.noPacks && query.Has("packed") {
-		http.Error(w, `{"error":{"code":"InvalidQueryParameterValue","message":"This route has no parameter \"packed\"."}}`, http.StatusBadRequest)
-		return
-	}
 	if err != nil || query.Get("sequence") != strconv.FormatUint(source.Sequence+1, 10) || query.Get("after") != source.Digest {
 		http.Error(w, `{"error":{"code":"SequenceMismatch","message":"Nothing was written."}}`, http.StatusConflict)
 		return

@@ -317,7 +317,7 @@ type overlapRule struct {
 	// banner says that an earlier file begins like this one, so that a short head is no overlap.
 	banner bool
 	// sure says that a few equal lines are an overlap only if the ledger ends with them. Files can share
-	// lines such as "started" and "stopped", and 0.3.0 has imported those.
+	// lines such as "started" and "stopped".
 	sure bool
 	// previous is the last entry of the file that the command names before this one. A head that ends with it is an overlap too.
 	previous fingerprint

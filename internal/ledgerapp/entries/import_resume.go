@@ -294,7 +294,7 @@ func (r *resumption) skipAnywhere(c *comparison, rest remainder) error {
 	return nil
 }
 
-// lookback returns the size of the window. Scripts for 0.3.0 import many small files, so their search
+// lookback returns the size of the window. A script may import many small files, so their search
 // must not cost much more than their entries. It still finds a sliding window.
 func (r *resumption) lookback() int {
 	f := r.file

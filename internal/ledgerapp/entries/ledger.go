@@ -216,7 +216,7 @@ func (l *Ledger) Pages(ctx context.Context, query url.Values, do func([]wire.Ent
 		var page wire.Page
 		reason, err := l.readLoading(ctx, link, &page)
 		if err != nil {
-			return adviseOnRelease(err)
+			return err
 		}
 		if len(page.Entries) > 0 {
 			if more, err := do(page.Entries); err != nil || !more {
@@ -233,12 +233,4 @@ func (l *Ledger) Pages(ctx context.Context, query url.Values, do func([]wire.Ent
 		}
 	}
 	return nil
-}
-
-// adviseOnRelease explains why a node does not know a parameter of a list. Only the text of its error says so.
-func adviseOnRelease(err error) error {
-	if !strings.Contains(refusal(err).Message, "has no parameter") {
-		return err
-	}
-	return hint.Add(err, "a node of release 0.3.0 cannot search by writer, time or digest: upgrade the ledger")
 }

@@ -3,6 +3,7 @@ package entries
 import (
 	"context"
 	"encoding/hex"
+	"errors"
 	"fmt"
 	"io"
 	"maps"
@@ -25,8 +26,10 @@ func DigestFile(ctx context.Context, file io.Reader, salt Salt) (_ wire.FileDige
 	return h.Digest(), size, err
 }
 
-// Notarize is Append for a caller that reports the writer and the time. If a node of release 0.3.0 has
-// written or served the entry, or the user may not read, the result and the saved receipt lack both, and the caller must say so.
+var errNoMetadata = errors.New("the node withholds the writer and the time of the new entry")
+
+// Notarize is Append for a caller that reports the writer and the time. If the user may not read,
+// the result and the saved receipt lack both, and the caller must say so.
 // If the entry is committed, the result has its transaction ID, also after an error.
 func (l *Ledger) Notarize(ctx context.Context, e wire.Entry, saveAs ReceiptFile) (Proven, error) {
 	proof, proven, err := l.appendAndProve(ctx, e)
@@ -37,10 +40,14 @@ func (l *Ledger) Notarize(ctx context.Context, e wire.Entry, saveAs ReceiptFile)
 	if proof.Metadata == nil {
 		proof, proven, err = l.addMetadata(ctx, e, proof, proven)
 	}
-	if err != nil && refusal(err).Status != http.StatusForbidden {
+	switch {
+	case refusal(err).Status == http.StatusForbidden:
+		saveAs.Metadata = false
+	case err != nil:
 		return committed, afterCommit(err, proof.TransactionID)
+	case proof.Metadata == nil:
+		return committed, afterCommit(report.Unverified(errNoMetadata), proof.TransactionID)
 	}
-	saveAs.Metadata = saveAs.Metadata && proof.Metadata != nil
 	return proven, afterCommit(saveAs.Save(proof), proof.TransactionID)
 }
 

@@ -3,14 +3,12 @@ package entries
 import (
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"net/http"
 	"net/url"
 	"time"
 
 	"synod/client"
-	"synod/internal/base/hint"
 	"synod/internal/ledgerapp/wire"
 )
 
@@ -18,9 +16,6 @@ import (
 func (l *Ledger) ResetTime(ctx context.Context, now time.Time) (reset wire.TimeReset, _ error) {
 	query := url.Values{"time": {wire.FormatTime(now)}}
 	res, err := l.Call(ctx, client.Request{Method: http.MethodPost, Path: path("timeResets", query)})
-	if lacksRoute(err) {
-		return reset, hint.Add(errors.New("the ledger cannot reset its time: it runs release 0.4.0 or an earlier one"), "upgrade all its nodes first")
-	}
 	if err != nil {
 		return reset, err
 	}

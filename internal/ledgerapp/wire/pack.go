@@ -18,11 +18,6 @@ func CanPack(line []byte) bool {
 	return len(line) <= PackLineMax && bytes.IndexByte(line, '\n') < 0
 }
 
-// RefusesPacks reports whether an error's message is that of release 0.4.0, which knows no packs. Only its text says so.
-func RefusesPacks(message string) bool {
-	return strings.HasPrefix(message, `This route has no parameter "packed"`)
-}
-
 // Pack collects the lines of one entry. The zero value is empty. It is for one goroutine.
 type Pack struct {
 	lines []byte // each after an LF
