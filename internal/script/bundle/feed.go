@@ -44,7 +44,7 @@ func (e endpoint) checkEvent(exports []string, found *faults) {
 		}
 		return
 	}
-	// Other unknown keys are only warnings, because earlier releases have accepted them.
+	// An unknown key that names an export is probably meant as the event. Other unknown keys are only warnings.
 	var members map[string]any
 	_ = json.Unmarshal(feedspec.Text(e.openapi), &members) // none, if it is no feed
 	for _, key := range sortedKeys(members) {
@@ -78,26 +78,4 @@ func feedWarnings(metadata []byte, file string) (warnings []string) {
 		}
 	}
 	return warnings
-}
-
-// closeFeedsToOldNodes rewrites the feeds that have an event function; see feedspec.Written.
-// Metadata without such a feed keeps its bytes.
-func closeFeedsToOldNodes(metadata []byte) ([]byte, error) {
-	changed := false
-	edited, err := editEndpoints(metadata, "", func(properties map[string]json.RawMessage) error {
-		feed, err := feedspec.Of(properties["openapi"])
-		if !feed.MakesEvents() {
-			return err
-		}
-		changed = true
-		event, err := json.Marshal(feed.Event)
-		if err != nil {
-			return err
-		}
-		return setExtension(properties, feedspec.Extension, feedspec.Written{Event: event, EventMaps: feed.Maps})
-	})
-	if !changed {
-		return metadata, err
-	}
-	return edited, err
 }

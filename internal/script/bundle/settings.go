@@ -40,7 +40,6 @@ func checkAccessTables(raw json.RawMessage, fault func(where, text, hint string)
 }
 
 // spreadSettings moves the settings at the top of checked metadata into each endpoint, where nodes find them.
-// It also gives feeds their built form.
 func spreadSettings(metadata []byte) ([]byte, error) {
 	var top struct {
 		CORS         *origins.Setting `json:"cors"`
@@ -53,10 +52,7 @@ func spreadSettings(metadata []byte) ([]byte, error) {
 	if err == nil && top.AccessTables != nil {
 		metadata, err = spread(metadata, "access_tables", accesstables.Extension, top.AccessTables)
 	}
-	if err != nil {
-		return nil, err
-	}
-	return closeFeedsToOldNodes(metadata)
+	return metadata, err
 }
 
 // spread replaces a key at the top of metadata by an extension in the openapi object of each endpoint.

@@ -18,8 +18,7 @@ type Feed struct {
 type Written struct {
 	Event json.RawMessage `json:"event"`
 	Maps  []string        `json:"maps,omitempty"`
-	// EventMaps replaces Maps in a built feed with an event. Nodes up to 0.3.0 ignore the event, and
-	// would send every row. They refuse a feed without maps.
+	// EventMaps is what releases 0.4.0 to 0.6.0 have built of Maps, in a feed with an event. Deployed applications have it.
 	EventMaps []string `json:"event_maps,omitempty"`
 }
 
