@@ -9,6 +9,7 @@ import (
 
 	"synod/client"
 	"synod/internal/base/hint"
+	"synod/internal/base/oldest"
 	"synod/internal/cli/command"
 	"synod/internal/script/bundle"
 	"synod/internal/script/needs"
@@ -34,21 +35,26 @@ func noteNeeds(w io.Writer, bundleJSON []byte) error {
 	return err
 }
 
-// checkNeeds returns an error while a node serves that cannot run an application. A node whose
-// version is unknown gives a warning, and so does one on which crypto.subtle is weaker.
+// checkNeeds returns an error while a node serves that is too old for this release, or cannot run an application.
+// A node whose version is unknown gives a warning, and so does one on which crypto.subtle is weaker.
 func checkNeeds(ctx context.Context, warn io.Writer, c *client.Client, bundleJSON []byte) error {
 	list, subtle, err := needsOf(bundleJSON)
-	if err != nil || len(list) == 0 && subtle == bundle.NoSubtle {
+	if err != nil {
 		return err
 	}
-	var lacking, old, unknown []string
+	var lacking, ofCCF, unknown []string
 	for _, n := range command.ServingNodes(ctx, c) {
+		// The client refuses only the node that gets the proposal, but each node runs the application.
+		err := oldest.Check(n.Name, n.Version)
+		if err != nil {
+			return fmt.Errorf("%w; nothing was proposed", err)
+		}
 		if list.IsLackedBy(n.Version) {
 			lacking = append(lacking, n.Name+" runs "+n.Version)
 		}
 		switch {
-		case needs.Lacking(n.Version):
-			old = append(old, n.Name+" runs "+n.Version)
+		case needs.IsCCF(n.Version):
+			ofCCF = append(ofCCF, n.Name+" runs "+n.Version)
 		case !needs.Known(n.Version):
 			unknown = append(unknown, n.Name)
 		}
@@ -58,9 +64,9 @@ func checkNeeds(ctx context.Context, warn io.Writer, c *client.Client, bundleJSO
 			"upgrade or retire these nodes, then deploy again")
 	}
 	if len(list) > 0 && len(unknown) > 0 {
-		fmt.Fprintf(warn, "warning: %s. Cannot learn the version of %s: ask the operator. An older node would respond with 500\n",
+		fmt.Fprintf(warn, "warning: %s. Cannot learn the version of %s: ask the operator. A node of CCF or an older one would respond with 500\n",
 			list, strings.Join(unknown, ", "))
 	}
-	warnOfSubtle(warn, subtle, old, unknown)
+	warnOfSubtle(warn, subtle, ofCCF, unknown)
 	return ctx.Err()
 }

@@ -38,20 +38,26 @@ func TestDeployRefusesWhileAnOldNodeServes(t *testing.T) {
 		database = `{"metadata":{"endpoints":{}},"modules":[{"name":"/synod/db.js"}]}`
 		feed     = `{"metadata":{"endpoints":{"/x":{"get":{"openapi":{"x-synod-feed":{"maps":["a"],"event":"f"}}}}}}}`
 		trusted  = `"node_id":"b","status":"Trusted"`
-		old      = "synod-0.3.0"
+		old      = "synod-0.5.0"
+		ccf      = "ccf-7.0.1"
+		tooOld   = `runs "synod-0.5.0", and this release works only with Synod 0.6.0 or newer; nothing was proposed`
 		accepted = "error: <nil>; no more"
 	)
 	for name, c := range map[string]struct{ bundle, asked, other, row, want string }{
-		"new nodes":           {database, serve.Version, "synod-0.10.0", trusted, accepted},
-		"no needs":            {plain, old, old, trusted, accepted},
-		"old node asked":      {feed, old, serve.Version, trusted, "runs synod-0.3.0; nothing was proposed"},
-		"CCF":                 {database, serve.Version, "ccf-7.0.1", trusted, "node b runs ccf-7.0.1"},
-		"old read replica":    {database, serve.Version, old, trusted + `,"reader":true`, "node b runs synod-0.3.0"},
-		"retired":             {database, serve.Version, old, `"node_id":"b","status":"Retired"`, accepted},
-		"silent":              {database, serve.Version, "", trusted, "Cannot learn the version of node b"},
-		"silent, but managed": {database, serve.Version, "", trusted + `,"node_data":{"release":"synod-0.3.0-ab"}`, "node b runs synod-0.3.0-ab"},
-		"load balancer":       {database, serve.Version, serve.Version, `"node_id":"c","status":"Trusted"`, "Cannot learn the version of node c"},
-		"unreadable list":     {database, serve.Version, old, "", "Cannot learn the version of the other nodes"},
+		"new nodes":             {database, serve.Version, "synod-0.10.0", trusted, accepted},
+		"last release":          {database, "synod-0.6.0", "synod-0.6.0", trusted, accepted},
+		"CCF without needs":     {plain, ccf, ccf, trusted, accepted},
+		"silent, without needs": {plain, serve.Version, "", trusted, accepted},
+		"CCF asked":             {feed, ccf, serve.Version, trusted, "runs ccf-7.0.1; nothing was proposed"},
+		"CCF":                   {database, serve.Version, ccf, trusted, "node b runs ccf-7.0.1"},
+		"old node asked":        {plain, old, serve.Version, trusted, tooOld},
+		"other old node":        {plain, serve.Version, old, trusted, "node b " + tooOld},
+		"old read replica":      {database, serve.Version, old, trusted + `,"reader":true`, "node b " + tooOld},
+		"retired":               {database, serve.Version, old, `"node_id":"b","status":"Retired"`, accepted},
+		"silent":                {database, serve.Version, "", trusted, "Cannot learn the version of node b"},
+		"silent, but managed":   {database, serve.Version, "", trusted + `,"node_data":{"release":"synod-0.5.0-ab"}`, `node b runs "synod-0.5.0-ab"`},
+		"load balancer":         {database, serve.Version, serve.Version, `"node_id":"c","status":"Trusted"`, "Cannot learn the version of node c"},
+		"unreadable list":       {database, serve.Version, old, "", "Cannot learn the version of the other nodes"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			other := mockNode(t, "b", c.other, "")

@@ -19,7 +19,6 @@ const (
 func TestDeployWarnsWhereSubtleIsNotConstantTime(t *testing.T) {
 	for name, c := range map[string]struct{ bundle, other, want string }{
 		"new nodes":  {subtleOfToday, serve.Version, ""},
-		"old node":   {subtleOfToday, "synod-0.3.0", "warning: node b runs synod-0.3.0. There, " + subtleInJavaScript},
 		"CCF":        {subtleOfToday, "ccf-7.0.1", "warning: node b runs ccf-7.0.1. There, " + subtleInJavaScript},
 		"silent":     {subtleOfToday, "", "warning: cannot learn the version of node b"},
 		"old bundle": {subtleOf030, serve.Version, "warning: an earlier release built this bundle"},

@@ -25,7 +25,7 @@ func TestAnExampleDoesNotOpenOnNodesThatAreTooOld(t *testing.T) {
 		refused          bool
 	}{
 		{"synod-0.3.0", `{"x-synod-needs":["range"]}`, true},
-		{"synod-0.4.0", `{"x-synod-needs":["range"]}`, false},
+		{"synod-0.6.0", `{"x-synod-needs":["range"]}`, false},
 		{"synod-0.3.0", `{}`, false},
 	} {
 		input := testkit.Must(FoundersInput(w.net.Desired, Entra{}))

@@ -18,7 +18,7 @@ func TestNoDowngradeBelowTheApplication(t *testing.T) {
 		{"synod-0.3.0-abcdef", `["range"]`, true},
 		{"0.2.0", `["feed-event"]`, true},
 		{"synod-0.3.0-abcdef", `[]`, false},
-		{"synod-0.4.0-abcdef", `["range"]`, false},
+		{"synod-0.6.0-abcdef", `["range"]`, false},
 		{"spring", `["range"]`, false},
 	} {
 		node := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {

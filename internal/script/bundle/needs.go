@@ -74,7 +74,7 @@ var (
 	dbNamespace  = regexp.MustCompile(`\bimport\s*\*\s*as\s+([\w$]+)\s+from\s*"` + regexp.QuoteMeta(db.Module) + `"`)
 	atomicCall   = regexp.MustCompile(`([\w$]+)\.atomic\(`)
 	manyCall     = regexp.MustCompile(`\.(insert|put)Many\(`)
-	// ownMany matches a definition: applications of earlier releases may have such a helper of their own.
+	// ownMany matches a definition: an application may have such a helper of its own.
 	ownMany = regexp.MustCompile(`[^.]\b(insert|put)Many\b`)
 )
 

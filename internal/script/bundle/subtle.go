@@ -13,7 +13,7 @@ type Subtle int
 // The kinds of Subtle.
 const (
 	NoSubtle           Subtle = iota // the build has not added crypto.subtle
-	SubtleOfNode                     // in the node, except on those that lack all needs
+	SubtleOfNode                     // in the node, except on CCF
 	SubtleInJavaScript               // on every node, because an earlier release has built the bundle
 )
 

@@ -1,6 +1,7 @@
 package db_test
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
@@ -88,7 +89,7 @@ func TestBuildMarksTheNeedOfSavepoints(t *testing.T) {
 		imports + `const atomic = (g) => g(); export const f = () => atomic(() => table("t", { key: ["id"] }).listJSON({}))`: false,
 	} {
 		list := testkit.Must(needs.Of(build(t, project(t, files{"src/app.js": source})).Metadata))
-		if list.IsLackedBy("synod-0.5.0") != want || list.IsLackedBy("synod-0.6.0") || !list.IsLackedBy("synod-0.3.0") {
+		if slices.Contains(list, needs.Savepoints) != want || !slices.Contains(list, needs.Range) {
 			t.Errorf("%s: got the needs %q, want savepoints among them: %t", source, []string(list), want)
 		}
 	}

@@ -14,7 +14,7 @@ import (
 // symmetricOps are ccf.symmetric, on which the crypto.subtle of bundles runs. Their results depend only
 // on their arguments, so a snapshot may keep them. Their errors show no text and no bytes of an argument.
 //
-// They must accept and refuse the same as the code for older nodes in tools/web-api/src/lib/symmetric.ts.
+// They must accept and refuse the same as the code for CCF's nodes in tools/web-api/src/lib/symmetric.ts.
 var symmetricOps = []hostOp{
 	{"symmetric.digest", 2, symmetricDigest},
 	{"symmetric.hmac", 3, symmetricHMAC},

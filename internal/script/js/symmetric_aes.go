@@ -52,7 +52,7 @@ func (v *vm) crypt(a args, modes aesModes) (value, bool) {
 	return v.bufferOrError(run(in))
 }
 
-// gcmIVMin is the length of the shortest IV that crypto.subtle accepts on older nodes.
+// gcmIVMin is the length of the shortest IV that crypto.subtle accepts on CCF's nodes.
 const gcmIVMin = 8
 
 func (in aesInput) gcm() (cipher.AEAD, error) {

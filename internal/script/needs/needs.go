@@ -3,7 +3,6 @@ package needs
 import (
 	"encoding/json"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -20,21 +19,34 @@ const (
 	Savepoints = "savepoints"
 )
 
-// These match what /node/version says, and the usual names of releases.
-var (
-	before040 = regexp.MustCompile(`^(ccf-\d|(synod-|v)?0\.[0-3]\.\d)`)
-	before060 = regexp.MustCompile(`^(ccf-\d|(synod-|v)?0\.[0-5]\.\d)`)
-	ofSynod   = regexp.MustCompile(`^synod-\d+\.\d+\.\d`)
-)
+// A need has a name, the words for it in messages, and the oldest release whose nodes meet it.
+// Releases before oldest.Release do not count. CCF's nodes meet no need.
+type need struct {
+	name, words string
+	since       release
+}
+
+// known has each need, in the order of a List. To add one, also let bundle.Needs find it.
+var known = []need{
+	{Range, "range() of ccf.kv, as synod:db does", release{0, 6, 0}},
+	{FeedEvent, "a feed's event function", release{0, 6, 0}},
+	{Savepoints, "atomic, insertMany or putMany of synod:db", release{0, 6, 0}},
+}
+
+func (n need) isLackedBy(version string) bool {
+	r, isRelease := releaseOf(version)
+	return IsCCF(version) || isRelease && r.isBefore(n.since)
+}
 
 // Lacking reports whether a version, or the name of a release, is known to lack all needs.
-func Lacking(version string) bool { return before040.MatchString(version) }
+func Lacking(version string) bool {
+	return !slices.ContainsFunc(known, func(n need) bool { return !n.isLackedBy(version) })
+}
 
 // LackingAny reports whether it is known to lack one of them.
-func LackingAny(version string) bool { return before060.MatchString(version) }
-
-// Known reports whether Lacking can judge a version.
-func Known(version string) bool { return Lacking(version) || ofSynod.MatchString(version) }
+func LackingAny(version string) bool {
+	return slices.ContainsFunc(known, func(n need) bool { return n.isLackedBy(version) })
+}
 
 // List has the needs of an application.
 type List []string
@@ -70,24 +82,34 @@ func ofEndpoint(openapi json.RawMessage) List {
 
 // With returns the known needs of l and more, once each and in a fixed order.
 func (l List) With(more ...string) List {
-	return slices.DeleteFunc(List{Range, FeedEvent, Savepoints}, func(need string) bool {
-		return !slices.Contains(l, need) && !slices.Contains(more, need)
-	})
+	var all List
+	for _, n := range slices.Concat(l, more).needs() {
+		all = append(all, n.name)
+	}
+	return all
+}
+
+func (l List) needs() []need {
+	return slices.DeleteFunc(slices.Clone(known), func(n need) bool { return !slices.Contains(l, n.name) })
 }
 
 // IsLackedBy reports whether a version, or the name of a release, is known to lack one of these needs.
 func (l List) IsLackedBy(version string) bool {
-	if slices.Contains(l, Savepoints) {
-		return LackingAny(version)
-	}
-	return len(l) > 0 && Lacking(version)
+	return slices.ContainsFunc(l.needs(), func(n need) bool { return n.isLackedBy(version) })
 }
 
-// String returns a clause for messages.
+// String returns a clause for messages. It names the newest release among the needs, and the needs that demand it.
 func (l List) String() string {
-	if slices.Contains(l, Savepoints) {
-		return "the application needs Synod 0.6.0 or later, because it uses atomic, insertMany or putMany of synod:db"
+	var newest release
+	var words []string
+	for _, n := range l.needs() {
+		if newest.isBefore(n.since) {
+			newest = n.since
+			words = nil
+		}
+		if n.since == newest {
+			words = append(words, n.words)
+		}
 	}
-	words := strings.NewReplacer(Range, "range() of ccf.kv, as synod:db does", FeedEvent, "a feed's event function")
-	return "the application needs Synod 0.4.0 or later, because it uses " + words.Replace(strings.Join(l, ", and "))
+	return fmt.Sprintf("the application needs Synod %s or later, because it uses %s", newest, strings.Join(words, ", and "))
 }

@@ -18,7 +18,7 @@ interface KvMap {
   clear(): void;
   /** Calls the function for each key. */
   forEach(callback: (value: ArrayBuffer, key: ArrayBuffer, table: KvMap) => void): void;
-  /** Keys and values with `from <= key < to`, in the order of the keys' bytes, with the request's own writes. If it reaches the limit, keys beyond the last entry do not count as read. Not in CCF, nor in Synod 0.3.0 and older. */
+  /** Keys and values with `from <= key < to`, in the order of the keys' bytes, with the request's own writes. If it reaches the limit, keys beyond the last entry do not count as read. Not in CCF. */
   range(options: KvRange): [key: ArrayBuffer, value: ArrayBuffer][];
   /** Number of keys. */
   readonly size: number;
@@ -120,7 +120,7 @@ declare const ccf: {
     setFinalHeader(name: string, value: string): void;
   };
   readonly savepoint: {
-    /** Begins a savepoint, inside at most 999 others. A request that ends inside one fails. Prefer `atomic` of `synod:db`. Not in CCF, or up to Synod 0.5.0. */
+    /** Begins a savepoint, inside at most 999 others. A request that ends inside one fails. Prefer `atomic` of `synod:db`. Not in CCF. */
     begin(): void;
     /** Ends the newest savepoint, and keeps or undoes all writes to `ccf.kv` since it began. */
     end(keep: boolean): void;
@@ -136,7 +136,7 @@ declare const ccf: {
     getViewForSeqno(seqno: number): number | null;
   };
   readonly symmetric: {
-    /** Digest of bytes. `crypto.subtle` calls the functions of `ccf.symmetric`, which is not in CCF, nor in Synod 0.3.0 and older. */
+    /** Digest of bytes. `crypto.subtle` calls the functions of `ccf.symmetric`, which is not in CCF. */
     digest(hash: SymmetricHash, data: ArrayBuffer): ArrayBuffer;
     /** HMAC of bytes. */
     hmac(hash: SymmetricHash, key: ArrayBuffer, data: ArrayBuffer): ArrayBuffer;
