@@ -99,7 +99,7 @@ func TestSharedRiskWithdrawnRowsGo(t *testing.T) {
 	await(leaving, "POST", round+"/earlier-rows", http.StatusOK, "Wohnbau")
 	await(staying, "POST", round+"/earlier-rows", http.StatusNotFound, "")
 
-	s.govern(t, "proposal", "create", "--action", "set_retention", "--arg", "period=1s", "--vote")
+	s.govern(t, "proposal", "create", "--action", "set_retention", "--arg", "period=1s", "--vote", "--yes")
 	await(leaving, "POST", round+"/earlier-rows", http.StatusGone, "HistoryGone")
 	await(staying, "POST", round+"/rows", http.StatusOK, "Company")
 	s.Synod(t, "receipt", "verify", saved, "--tx", tx)

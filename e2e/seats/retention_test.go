@@ -76,7 +76,7 @@ func TestSeatsOutlastRetention(t *testing.T) {
 	old := w.note("old")
 	testkit.Eventually(t, patience, "carol has the note", func() bool { return len(w.carol.filesWith(old.SeqNo)) > 0 })
 	w.cutPower(w.carol)
-	const proposal = "synod proposal create --action set_retention --arg up_to=%d --as alice --policy trust.json --url %s"
+	const proposal = "synod proposal create --action set_retention --arg up_to=%d --yes --as alice --policy trust.json --url %s"
 	w.passBy(fmt.Sprintf(proposal, w.note("missed").SeqNo, w.alice.url()), w.alice, w.bob)
 	w.alice.awaitErased(old)
 	w.bob.awaitErased(old)

@@ -103,7 +103,7 @@ func (w *world) passBy(command string, voters ...*machine) {
 		w.t.Fatalf("%s has made no proposal: %s", command, out)
 	}
 	for _, m := range voters {
-		out, _ = m.try(fmt.Sprintf("synod proposal vote %s --as %s --policy trust.json --url %s", id[1], m.name, m.url()))
+		out, _ = m.try(fmt.Sprintf("synod proposal vote %s --yes --as %s --policy trust.json --url %s", id[1], m.name, m.url()))
 		if strings.Contains(out, "Accepted") {
 			return
 		}

@@ -27,7 +27,7 @@ func (w *world) retain(t *testing.T, s *service) {
 	w.work(t, s, 2)
 	w.completeCopy(t, s)
 	s.horizon = seqnoOf(s.lastPayment().id)
-	w.synod(t, s.asMember("proposal", "create", "--action", "set_retention", "--arg", fmt.Sprint("up_to=", s.horizon), "--vote")...)
+	w.synod(t, s.asMember("proposal", "create", "--action", "set_retention", "--arg", fmt.Sprint("up_to=", s.horizon), "--vote", "--yes")...)
 	testkit.Retry(t, 2*time.Minute, func() error {
 		state := s.get("/node/state")
 		if at(decode(state), "retention", "horizon") != float64(s.horizon) {

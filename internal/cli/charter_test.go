@@ -22,7 +22,7 @@ const (
 	startBob   = `{"certificate_file": "bob_cert.pem", "encryption_public_key_file": "bob_enc_pubk.pem", "data_json_file": "bob.json"}`
 	meantStart = `"type": "Start", "start": {"constitution_files": ["default.js"], "members": [` + startAlice + `, ` + startBob + `],
 	  "service_configuration": {"recovery_threshold": 2}}`
-	// managedLimit is what a managed service adds to service_configuration. That of 0.3.0 does not.
+	// managedLimit is what a managed service adds to service_configuration.
 	managedLimit = `, "maximum_service_certificate_validity_days": 3653`
 )
 
@@ -165,15 +165,11 @@ func TestServerAddsOnlyOneOperatorWithoutAShare(t *testing.T) {
 		f.found(start, c[0], c[1])
 		f.refuses("--as alice --charter charter.json", "(?s)was not founded as the charter says.*"+c[2])
 	}
-	f.found(start, "operator.json", "earlier.json", managedLimit, "")
+	f.found(start, "operator.json", "earlier.json", managedLimit, "") // as a server of 0.3.0 would
 	f.save(f.env["SYNOD_URL"])
-	f.run(0, "member activate --as alice", "warning: the network was founded with the rules of 0.3.0 or earlier")
-
-	f.found(start, "operator.json", "earlier.json", managedLimit, "", "default.js", "other.js")
-	f.save(f.env["SYNOD_URL"])
-	f.refuses("--as alice", "constitution: the service was founded with")
+	f.refuses("--as alice", "operator: the operator member's data")
 	f.save("https://another.example")
-	f.run(0, "member activate --as alice", "warning: you have created the network bank, .* They differ in: constitution")
+	f.refuses("--as alice", "(?s)operator: the operator member's data.*if you mean another network than bank")
 	f.found(start)
 	f.run(0, "member activate --as alice", "matches the charter")
 }
@@ -198,20 +194,13 @@ func TestLateFounderReviewsWhatHasChanged(t *testing.T) {
 		accept = f.refuses(bob+" "+accept, "(?s)but has changed since.*"+c[2]+digest)[1]
 	}
 	f.save(f.env["SYNOD_URL"])
-	f.refuses("--as bob", "recovery threshold: ") // alice alone is not a majority
+	f.refuses("--as bob", "recovery threshold: ")
 	f.run(0, "member activate "+bob+" "+accept, "(?s)warning: not as in the charter: sealing.*you have accepted the differences")
 	f.run(0, "member activate --as bob", "is active")
-	f.run(0, "member activate --as alice", "warning: not as in the charter: recovery threshold")
+	f.refuses("--as alice", "recovery threshold: ") // her activation was before the charter was saved
 	stop()
 
 	f.recover("recovered", "lost/ledger", f.machine('a'))
 	accept = f.refuses(bob+" "+accept, "founding statement: the service has been recovered"+digest)[1]
 	f.run(0, "charter check charter.json "+accept, "does not show that it was founded as the charter says; you have accepted")
-
-	// synod network up again, after a recovery. Only the founder's own record makes this a warning.
-	f.save(f.env["SYNOD_URL"])
-	f.run(0, "member activate --as bob", "warning: you have created the network bank, .* They differ in: founding statement")
-	f.env["XDG_STATE_HOME"] = "another"
-	f.save(f.env["SYNOD_URL"])
-	f.refuses("--as bob", "the service has been recovered")
 }

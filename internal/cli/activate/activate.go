@@ -16,7 +16,6 @@ import (
 	"synod/internal/consortium/readers"
 	"synod/internal/member/activation"
 	"synod/internal/trust/evidence"
-	"synod/serve"
 )
 
 // codeNotNamed is the warning of each command that activates a member.
@@ -30,8 +29,7 @@ type Expected struct {
 	AcceptChanges string        `json:"accept_changes,omitempty"`
 	// NoCharter ignores the saved charters.
 	NoCharter bool `json:"no_charter,omitempty"`
-	// Found and Policy are as in charter.Input.
-	Found  bool             `json:"-"`
+	// Policy is as in charter.Input.
 	Policy *evidence.Policy `json:"-"`
 }
 
@@ -56,18 +54,17 @@ func ownKeys(env *command.Env, name string, id synod.MemberID) (map[string]strin
 	return key.EncryptionKeys()
 }
 
-// Check returns an error unless the members may activate. It writes only to standard error, so that
-// standard output stays as scripts know it.
+// Check returns an error unless the members may activate. It writes only to standard error, because
+// standard output has the command's result.
 func Check(ctx context.Context, env *command.Env, cl *client.Client, address string, want Expected) (*activation.Checked, error) {
 	var store activation.Store
 	if !want.NoCharter {
 		store = activation.NewStore(env.State())
 	}
 	checked, err := store.Check(ctx, cl, address, charter.Input{
-		Members: want.Members, Charter: want.Charter, Found: want.Found, Policy: want.Policy, AcceptChanges: want.AcceptChanges, Roots: env.Roots,
-		Release: serve.Version,
+		Members: want.Members, Charter: want.Charter, Policy: want.Policy, AcceptChanges: want.AcceptChanges, Roots: env.Roots,
 	})
-	if errors.Is(err, charter.ErrNoMember) { // scripts know the service's own refusal
+	if errors.Is(err, charter.ErrNoMember) { // the service would refuse the acknowledgement in the same way
 		err = synod.Errorf(http.StatusUnauthorized, synod.CodeInvalidAuthenticationInfo, "%s", err)
 		return nil, hint.Add(err, "compare with synod member list. Members add a new one with synod member add")
 	}

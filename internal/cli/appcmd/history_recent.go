@@ -11,7 +11,6 @@ import (
 
 	"synod"
 	"synod/client"
-	"synod/internal/member/ask"
 	"synod/internal/node/nodewire"
 	"synod/internal/store/kv"
 	"synod/internal/store/tables"
@@ -39,8 +38,8 @@ func (h *history) addRecent(ctx context.Context, cl *client.Client, after synod.
 		ctx, cancel = context.WithTimeout(ctx, recentPatience)
 		defer cancel()
 	}
-	// A signature or a position shows that no deployment is missing.
-	maps := append([]string{tables.Endpoints, tables.Modules}, ask.EndMarkers(ctx, cl)...)
+	// A position shows that no deployment is missing.
+	maps := []string{tables.Endpoints, tables.Modules}
 	feed := client.Feed{Path: "/node/changes?maps=" + url.QueryEscape(strings.Join(maps, ",")), Since: after, Strict: true, Positions: true}
 	err = cl.Follow(ctx, feed, func(e client.Event) error {
 		known := len(h.past)

@@ -11,7 +11,7 @@ import (
 func CheckWords(digits string) string { return strings.Join(wordsOf(digits), " ") }
 
 // CheckCode returns a check code as it stands after a label of 12 columns. A person at a terminal gets words, and
-// below them the digits, which are all that release 0.5.0 shows. A pipe gets only the digits, as scripts expect.
+// below them the digits, which are all that a pipe gets.
 func (e *Env) CheckCode(digits string) string {
 	const wordsPerLine = 6
 	if !e.OnTerminal() {

@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"synod/client"
+	"synod/internal/member/ask"
 	"synod/internal/member/state"
 )
 
@@ -32,6 +33,8 @@ type Conn struct {
 	ReportsConflict bool
 	// ShowsWaiting is for a command that prints for whom a recovery waits, so that its hint does not.
 	ShowsWaiting bool
+	// NeedsPresentNode is for a command that signs nothing, but would misjudge a node that is too old.
+	NeedsPresentNode bool
 	// RemembersNothing keeps what the command shows out of the trusted state, at the user's wish.
 	RemembersNothing bool
 
@@ -66,8 +69,8 @@ func NewConn(env *Env, c *cobra.Command) *Conn {
 }
 
 // NewQuery completes a command that asks a service: it adds the flags of the output and
-// of the connection, and runs ask with a client.
-func NewQuery(env *Env, c *cobra.Command, ask func(ctx context.Context, cl *client.Client, p *Printer, a []string) error) *cobra.Command {
+// of the connection, and runs query with a client.
+func NewQuery(env *Env, c *cobra.Command, query func(ctx context.Context, cl *client.Client, p *Printer, a []string) error) *cobra.Command {
 	p, n := NewPrinter(env, c), NewConn(env, c)
 	c.RunE = func(cmd *cobra.Command, a []string) error {
 		ctx, cl, done, err := n.Dial(cmd.Context())
@@ -75,7 +78,7 @@ func NewQuery(env *Env, c *cobra.Command, ask func(ctx context.Context, cl *clie
 			return err
 		}
 		defer done()
-		return ask(ctx, cl, p, a)
+		return query(ctx, cl, p, a)
 	}
 	return c
 }
@@ -95,7 +98,10 @@ func (n *Conn) Dial(ctx context.Context, opts ...client.Option) (context.Context
 	}
 	ctx, cancel := WithTimeout(ctx, n.timeLimit())
 	ctx, warnOfEnds := n.watchEnds(ctx, c) // before the first request, whose handshake shows the certificates
-	ctx, err = n.checkState(ctx, c)
+	err = n.checkRelease(ctx, c)
+	if err == nil {
+		ctx, err = n.checkState(ctx, c)
+	}
 	if err != nil {
 		cancel()
 		c.Close()
@@ -112,6 +118,15 @@ func (n *Conn) Dial(ctx context.Context, opts ...client.Option) (context.Context
 		cancel()
 		c.Close()
 	}, nil
+}
+
+// checkRelease refuses a node that is too old, before a member signs or saves anything. Other commands still
+// read from such a node, so that people can save and verify the data of an old service.
+func (n *Conn) checkRelease(ctx context.Context, c *client.Client) error {
+	if n.NeedsPresentNode || takesMember(n.command) || n.command.Flags().Lookup("signature-in") != nil {
+		return ask.CheckRelease(ctx, c)
+	}
+	return nil
 }
 
 // dial returns a client for the pinned key, or for the one that the policy accepts now.

@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/spf13/cobra"
+
 	"synod/internal/base/hint"
 	"synod/internal/cli/contexts"
 )
@@ -17,8 +19,12 @@ import (
 func (v *invocation) needsMember() bool {
 	changed := v.cmd.Flags().Changed
 	onlyReads := v.isBelow("app rollback") && (changed("list") || changed("out"))
-	required := strings.Contains(v.cmd.Use, " --as MEMBER") || strings.Contains(v.cmd.Use, " --as VOTER")
-	return required && !changed("digest-out") && !onlyReads
+	return takesMember(v.cmd) && !changed("digest-out") && !onlyReads
+}
+
+// takesMember reports whether a command's usage line demands a member's key.
+func takesMember(cmd *cobra.Command) bool {
+	return strings.Contains(cmd.Use, " --as MEMBER") || strings.Contains(cmd.Use, " --as VOTER")
 }
 
 // defaultKeys returns the keys of a command without --as.

@@ -10,6 +10,8 @@ import (
 
 	"github.com/spf13/cobra"
 	"golang.org/x/term"
+
+	"synod/internal/base/hint"
 )
 
 var (
@@ -38,13 +40,15 @@ func AddYes(c *cobra.Command) {
 }
 
 // Asks reports whether Confirm would ask.
-func Asks(env *Env, c *cobra.Command) bool {
+func Asks(env *Env, c *cobra.Command) bool { return env.Interactive() && !hasYes(c) }
+
+func hasYes(c *cobra.Command) bool {
 	yes := c.Flags().Lookup("yes")
-	return env.Interactive() && (yes == nil || yes.Value.String() != "true")
+	return yes != nil && yes.Value.String() == "true"
 }
 
 // Confirm asks a question on standard error, and returns ErrDeclined unless the answer is yes.
-// In a script and with --yes, it asks nothing and returns nil.
+// In a script and with --yes, it asks nothing and returns nil. So it only catches a slip of the hand: see ConfirmWarning.
 func Confirm(env *Env, c *cobra.Command, question string) error {
 	if !Asks(env, c) {
 		return nil
@@ -60,9 +64,17 @@ func Confirm(env *Env, c *cobra.Command, question string) error {
 	return ErrDeclined
 }
 
+// ConfirmWarning is Confirm for a danger that a check has found. Only an answer or --yes accepts it, so a script without --yes is refused.
+func ConfirmWarning(env *Env, c *cobra.Command, question string) error {
+	if !env.Interactive() && !hasYes(c) {
+		return hint.Add(errors.New("nothing was done, because nobody has confirmed the warning"), "to go on anyway, pass --yes")
+	}
+	return Confirm(env, c, question)
+}
+
 // ReadLine prints a prompt on standard error, and returns the next line of standard input.
 func ReadLine(ctx context.Context, env *Env, prompt string) (string, error) {
-	line, err := ask(ctx, env, prompt, func() ([]byte, error) { return nextLine(env.Stdin) })
+	line, err := askLine(ctx, env, prompt, func() ([]byte, error) { return nextLine(env.Stdin) })
 	return string(line), err
 }
 
@@ -82,13 +94,13 @@ func ReadSecret(ctx context.Context, env *Env, prompt string) ([]byte, error) {
 	if err != nil {
 		return nil, ErrNoTerminal
 	}
-	secret, err := ask(ctx, env, prompt, func() ([]byte, error) { return term.ReadPassword(fd) })
+	secret, err := askLine(ctx, env, prompt, func() ([]byte, error) { return term.ReadPassword(fd) })
 	_, _ = fmt.Fprintln(env.Stderr)
 	// After Ctrl-C, ReadPassword is still waiting, and the shell would be left without echo.
 	return secret, errors.Join(err, term.Restore(fd, state))
 }
 
-func ask(ctx context.Context, env *Env, prompt string, read func() ([]byte, error)) ([]byte, error) {
+func askLine(ctx context.Context, env *Env, prompt string, read func() ([]byte, error)) ([]byte, error) {
 	resume := PauseTimeouts()
 	defer resume()
 	_, _ = fmt.Fprint(env.Stderr, prompt)

@@ -63,7 +63,7 @@ func (t *Trust) Resolve() error {
 		if err != nil {
 			return err
 		}
-		// Released scripts pass a policy for the code, and rely on the variable for the key.
+		// A policy that names only code still needs the variable for the key.
 		if IsTrustFile(policy) {
 			t.ServiceCert = ""
 		}

@@ -20,8 +20,7 @@ func newHideOperator(env *command.Env) *cobra.Command {
 		Use: "hide-operator [ID]", Short: "Propose to hide the operator member from applications",
 		Long: `Proposes set_member_data, which adds "` + tables.HiddenMark + `": true to the data
 of the operator member. Applications then no longer see it as a member, but it
-still runs the nodes. New managed networks start like this. Nodes of 0.3.0 and
-earlier ignore the mark, so upgrade them too.
+still runs the nodes. New managed networks start like this.
 
 The ID is only needed if applications see several operator members.`,
 		Example: "  synod member hide-operator --as keys/member0",

@@ -34,7 +34,7 @@ threshold to a majority of the remaining members with a share.`))
 
 func newMemberAdd(env *command.Env) *cobra.Command {
 	var key, data, role string
-	c := newMemberChange(env, "auto on a terminal or with a context, otherwise keep", propose.Spec{
+	c := newMemberChange(env, "auto", propose.Spec{
 		Use: "add CERTIFICATE", Short: "Propose a member, and vote for it",
 		Long: `Proposes set_member for the PEM certificate. With --encryption-key the member
 takes part in recovery: as a participant, who holds a share, unless
@@ -42,8 +42,9 @@ takes part in recovery: as a participant, who holds a share, unless
 with synod member activate.
 
 The command first shows how many lost keys the network survives, before and
-after the change. With --recovery-threshold auto, the same proposal raises the
-threshold to a majority of the members with a share. It never lowers it.`,
+after the change. The same proposal raises the recovery threshold to a majority
+of the members with a share, unless you pass --recovery-threshold keep. If the
+change makes a danger worse, the command asks first, and a script needs --yes.`,
 		Example: "  synod member add member3_cert.pem --encryption-key member3_enc_pubk.pem --as keys/member0 --as keys/member1",
 		Args:    cobra.ExactArgs(1),
 		Action: func(c *cobra.Command, a []string) (client.Action, string, error) {

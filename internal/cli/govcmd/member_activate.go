@@ -40,7 +40,7 @@ charter of a network that you have created. Other founders pass --charter. It
 also shows who can open the data. Exit code 3: the service differs.
 
 If the member's share leaves the recovery threshold below a majority, the command
-proposes to raise it. In a script, it only prints the commands for that.
+proposes to raise it.
 
 If the key is kept elsewhere, sign two requests there and send each with synod
 proposal submit. --cert and --digest-out write the first; its response contains a
@@ -177,7 +177,7 @@ func checkPrepared(ctx context.Context, env *command.Env, n *command.Conn, cl *c
 	if r.Activation != nil {
 		want = *r.Activation
 	}
-	if len(want.Members) == 0 { // an earlier release has written the request
+	if len(want.Members) == 0 { // a request's file need not name the member's keys
 		want.Members = []charter.Own{{}}
 	}
 	want.Members[0].ID = r.MemberID

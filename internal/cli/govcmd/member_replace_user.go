@@ -24,7 +24,7 @@ import (
 const userLookupWait = 15 * time.Second
 
 // planUser returns the proposal that ends the old key's access as a user, or nil if there is none to make. It is a
-// proposal of its own, because release 0.4.0 does not recognise a replacement that has further actions.
+// proposal of its own, so that the replacement never depends on it.
 //
 // A failure is only a warning, here and in decideUser: nothing may delay the end of a stolen key's vote.
 func (r *memberReplace) planUser(ctx context.Context, cl *client.Client, old client.MemberInfo, keys replacement.Keys) []byte {

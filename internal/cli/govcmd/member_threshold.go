@@ -55,11 +55,6 @@ func (f *thresholdFlag) Set(text string) error {
 	return nil
 }
 
-// isOldScript reports whether the command must propose just what it did before this flag existed.
-func (f *thresholdFlag) isOldScript() bool {
-	return f.text == "" && !f.env.Interactive() && !f.env.UsesContext()
-}
-
 // plan implements propose.Spec.Plan.
 func (f *thresholdFlag) plan(ctx context.Context, c *cobra.Command, cl *client.Client, action client.Action) ([]client.Action, error) {
 	actions := withThreshold(action, f.number)
@@ -75,7 +70,7 @@ func (f *thresholdFlag) plan(ctx context.Context, c *cobra.Command, cl *client.C
 	}
 	propose.ShowServiceCode(f.env, cl, body)
 	// A removal lowers the threshold only on request, because fewer members can then open the data.
-	auto := f.text == "auto" || (f.text == "" && !f.isOldScript() && action.Name == "set_member")
+	auto := f.text == "auto" || (f.text == "" && action.Name == "set_member")
 	state, err := margins.Read(ctx, cl.Governance)
 	if err != nil {
 		if auto {
@@ -108,7 +103,7 @@ func (f *thresholdFlag) review(c *cobra.Command, report margins.Report) error {
 	if report.Fit > 0 {
 		advice = fmt.Sprintf("--recovery-threshold auto changes the recovery threshold from %d to %d in the same proposal", report.Now.Threshold, report.Fit)
 	}
-	if report.Refusal != "" && !f.isOldScript() {
+	if report.Refusal != "" {
 		err := errors.New("nothing is proposed, because the proposal would fail. " + report.Refusal)
 		if advice == "" {
 			return err
@@ -119,10 +114,10 @@ func (f *thresholdFlag) review(c *cobra.Command, report margins.Report) error {
 	if advice != "" && f.text == "" {
 		c.PrintErrln("note: " + advice)
 	}
-	if len(report.Warnings) == 0 {
+	if len(report.Warnings) == len(report.Standing) { // the change makes no danger worse
 		return nil
 	}
-	return command.Confirm(f.env, c, "Propose it anyway?")
+	return command.ConfirmWarning(f.env, c, "Propose it anyway?")
 }
 
 // withThreshold adds the action that sets a threshold, unless that is 0. It comes before a removal,
@@ -161,11 +156,6 @@ func planRaise(ctx context.Context, env *command.Env, c *cobra.Command, cl *clie
 	step += ", and once that has passed: synod proposal create --action " + rekey.Name + " --vote"
 	return func() {
 		c.PrintErrf("The recovery threshold is %d, which is less than a majority of the members with a share.\n", state.Threshold)
-		// Released scripts, also those with a context, count on their own proposals and number of shares.
-		if !env.Interactive() {
-			c.PrintErrln("To raise it, run: " + step)
-			return
-		}
 		var p *client.Proposal
 		body, err := client.ProposalBody(setThreshold(fit), rekey)
 		if err == nil {

@@ -43,7 +43,7 @@ On a terminal, it also asks before the last node with a part of the ledger leave
 
 For set_retention, --arg period=30d (or 7y) stands for period_seconds, and --arg
 before=2026-05-01 for up_to with the last transaction before that day, in UTC.
-It says what nodes would delete, and on a terminal it asks.
+It says what nodes would delete, and asks. A script needs --yes.
 
 If the key is kept elsewhere, --cert and --digest-out write a request to be
 signed; see synod proposal submit.`,
@@ -59,6 +59,7 @@ signed; see synod proposal submit.`,
 	failIfOpen := c.Flags().Bool("fail-if-open", false, "exit with code 6 if the proposal needs more votes")
 	off := propose.NewOffline(c)
 	propose.AddReasonFlags(c)
+	command.AddYes(c)
 	checkFreeze := newFreezeCheck(env, c)
 	c.RunE = func(cmd *cobra.Command, a []string) error {
 		body, err := proposalFrom(env, cmd, a, *action, *arg)

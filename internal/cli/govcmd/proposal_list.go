@@ -121,7 +121,7 @@ func (p listedProposal) row(shortID bool) []string {
 // creationTimes returns the signed times of the recent proposals, which a service keeps to refuse replays.
 func creationTimes(ctx context.Context, cl *client.Client) map[string]time.Time {
 	var recent map[string]string                                 // "SECONDS:DIGEST" to the proposal's ID
-	_, _ = cl.Get(ctx, "/gov/kv/cose_recent_proposals", &recent) // nodes of 0.1.0 do not serve it
+	_, _ = cl.Get(ctx, "/gov/kv/cose_recent_proposals", &recent) // without them, the list shows no times
 	times := map[string]time.Time{}
 	for key, id := range recent {
 		text, _, _ := strings.Cut(key, ":")

@@ -112,17 +112,21 @@ A plain vote for a change of members also signs the new members, for trust files
 	return c
 }
 
-// confirmVote shows on a terminal what a vote is on, and asks. ballot is without its comment.
+// confirmVote shows on a terminal what a vote is on, and asks. A script is refused only after a warning that it has
+// not confirmed. ballot is without its comment.
 func confirmVote(ctx context.Context, env *command.Env, cmd *cobra.Command, cl *client.Client, members []*client.Member, id, ballot string) error {
 	if !env.OnTerminal() {
-		return nil
+		return propose.ConfirmBallot(ctx, cmd, cl, id, ballot)
 	}
 	r, err := previewVote(ctx, env, cl, id)
-	if !command.Asks(env, cmd) { // a script that has inherited the terminal votes in any case
+	if !command.Asks(env, cmd) {
 		if err != nil {
 			command.Warn(env, "cannot show the proposal: %v", err)
 		}
-		return nil
+		if env.Interactive() { // with --yes
+			return nil
+		}
+		return propose.ConfirmBallot(ctx, cmd, cl, id, ballot) // a script has inherited the terminal
 	}
 	if err != nil {
 		return err

@@ -31,6 +31,7 @@ command then marks the reports as unverified, and also exits with code 3.`,
 		Example: "  synod keeper status --url https://127.0.0.1:8000 --policy trust.json", Args: command.Args(cobra.NoArgs),
 	}
 	p, conn := command.NewPrinter(env, c), command.NewConn(env, c)
+	conn.NeedsPresentNode = true
 	c.RunE = func(cmd *cobra.Command, _ []string) error {
 		ctx, cl, done, err := conn.Dial(cmd.Context())
 		if errors.As(err, new(*command.UnverifiedError)) || client.StageOf(err) == client.StageIdentity {

@@ -1,7 +1,6 @@
 package managedcmd
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -22,6 +21,7 @@ import (
 	"synod/internal/consortium/charter"
 	"synod/internal/crypto/identity"
 	"synod/internal/managed/armclient"
+	"synod/internal/managed/azure"
 	"synod/internal/managed/model"
 	"synod/internal/member/activation"
 	"synod/internal/member/records"
@@ -41,8 +41,7 @@ written to the same directory. Run the command again to resume after a failure.
 An existing network keeps its tags, and each setting that you do not pass.
 If a recovery waits for votes or shares, the command replaces no file, and tells
 you how to approve the recovery. After a recovery, the command takes the new key
-only if the trust file accepts that key, or if you have voted for the recovery on
-this machine.
+only if the trust file accepts that key.
 
 With --kind ledger, the member is also the ledger's administrator.
 
@@ -69,6 +68,10 @@ back an older copy. With keepers, the command prints how to set up your keeper.`
 		path, err := name.path(cmd, argv)
 		if err != nil {
 			return err
+		}
+		err = azure.CheckName(filepath.Base(path)) // before the keys' directory is made
+		if err != nil {
+			return command.Usagef(cmd, "%s", err)
 		}
 		if dir := filepath.Base(path); !filepath.IsLocal(dir) {
 			return command.Usagef(cmd, "%q: this system does not allow a directory of that name, which the keys need", dir)
@@ -140,9 +143,6 @@ func (u *networkUp) run(ctx context.Context, p *command.Printer, props networkPr
 	var net networkResource
 	if err := u.create(ctx, cl, u.path, wanted, body, false, &net); err != nil {
 		return u.failed(err)
-	}
-	if err := cmp.Or(checkKind(body, net), checkCurve(body, net), checkChoice(body, net)); err != nil {
-		return err
 	}
 	if err := u.open(ctx, cl, &net, member, serviceCert); err != nil {
 		return u.failed(err)
@@ -220,28 +220,27 @@ func (u *networkUp) keys(member string) error {
 }
 
 // check writes the charter beside the member's keys, and compares the service with it.
-func (u *networkUp) check(ctx context.Context, c *client.Client, address string, own charter.Own, serviceCert string) (*activation.Checked, error) {
+func (u *networkUp) check(ctx context.Context, c *client.Client, net *networkResource, own charter.Own, serviceCert string) (*activation.Checked, error) {
 	want := activate.Expected{Members: []charter.Own{own}, Policy: u.policy}
 	file := filepath.Join(u.dir, "charter.json")
 	text := u.charter
 	if u.saved == nil {
 		want.Charter = text
-		want.Found = true
 	} else {
 		text = u.saved.Charter
-		if fileExists(serviceCert) && !fileExists(file) { // a release without charters has made this directory
-			u.saved.Repeated = true
-			if err := u.saved.Write(); err != nil {
-				return nil, err
-			}
-		}
 	}
 	if text != nil {
 		if err := command.WriteFile(file, text); err != nil {
 			return nil, err
 		}
 	}
-	return activate.Check(ctx, u.env, c, address, want)
+	in := charter.Input{Members: want.Members, Charter: text, Policy: u.policy, Roots: u.env.Roots}
+	changes, err := u.changesSinceEarlierRun(ctx, c, in, net.Name, serviceCert)
+	if err != nil {
+		return nil, err
+	}
+	want.AcceptChanges = changes
+	return activate.Check(ctx, u.env, c, net.Properties.AppURI, want)
 }
 
 // open checks the service, saves its certificate, activates the member, and waits until the service is open.
@@ -259,13 +258,11 @@ func (u *networkUp) open(ctx context.Context, cl *armclient.Client, net *network
 		return err
 	}
 	m := client.NewMember(c, signer)
-	checked, err := u.check(ctx, c, net.Properties.AppURI, activate.Own(u.env, member, m.ID()), serviceCert)
+	checked, err := u.check(ctx, c, net, activate.Own(u.env, member, m.ID()), serviceCert)
 	if err != nil {
 		return err
 	}
-	isRecovered := checked.Differs(charter.StagePresent, charter.FieldStatement)
-	isCharterUnused := u.saved != nil && checked.Saved == nil
-	if isRecovered || isCharterUnused {
+	if u.saved != nil && checked.Saved == nil { // no charter has proven the key in this run
 		err = u.refuseUnsignedKey(ctx, c, net.Name, serviceCert)
 		if err != nil {
 			return err
@@ -292,11 +289,11 @@ func (u *networkUp) open(ctx context.Context, cl *armclient.Client, net *network
 			return err
 		}
 	}
-	err = u.writeTrustFile(ctx, c, checked.Saved != nil && !isRecovered)
+	err = u.writeTrustFile(ctx, c, checked.Saved != nil && checked.Changes == "")
 	if err != nil && ctx.Err() != nil {
 		return err
 	}
-	if err != nil { // the network works without one, and nodes of earlier releases cannot give one
+	if err != nil { // the network works without one
 		command.Warn(u.env, "no trust file was written: %s", err)
 	}
 	// Once the activation is noted, no later run replaces the trust file of a deleted network. So this comes after that file.

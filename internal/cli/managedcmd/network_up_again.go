@@ -6,14 +6,17 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"slices"
 	"strings"
 
 	"synod/client"
 	"synod/internal/base/hint"
 	"synod/internal/base/textfile"
 	"synod/internal/cli/command"
+	"synod/internal/consortium/charter"
 	"synod/internal/managed/armclient"
 	"synod/internal/managed/model"
+	"synod/internal/member/activation"
 	"synod/internal/member/records"
 	"synod/internal/store/tables"
 )
@@ -74,7 +77,7 @@ func serviceStatus(ctx context.Context, c *client.Client) (tables.ServiceStatus,
 
 // recogniseNewKey is for a network that has been recovered since the last run. With its new key, the network would
 // count as a new one that differs from its charter. If the trust file of an earlier run accepts the key, the network is
-// still the one that the member has checked. After any failure here, the check of the charter refuses or warns.
+// still the one that the member has checked. After any failure here, changesSinceEarlierRun decides.
 func (u *networkUp) recogniseNewKey(ctx context.Context, existing *networkProperties) {
 	certificate := string(existing.ServiceCertificate)
 	saved, err := u.charters().Load(u.networkAt(u.path))
@@ -111,17 +114,29 @@ func (u *networkUp) failed(err error) error {
 	return err
 }
 
+// changesSinceEarlierRun returns the digest that accepts what has changed since the founding, or "". It is for a run whose
+// charter does not know of the activation, as on another machine or after a recovery. Only a run that has activated the
+// member writes a trust file. So if that file accepts the service, the member has had a vote on all changes.
+func (u *networkUp) changesSinceEarlierRun(ctx context.Context, c *client.Client, in charter.Input, name, serviceCert string) (string, error) {
+	isNoted := u.saved != nil && slices.Contains(u.saved.Activated, in.Members[0].ID)
+	if isNoted || !fileExists(u.trustFileName()) {
+		return "", nil
+	}
+	result, err := activation.Check(ctx, c, in)
+	if err != nil || result.Changes == "" {
+		return "", nil //nolint:nilerr // the check that follows reports it, with advice
+	}
+	return result.Changes, u.refuseUnsignedKey(ctx, c, name, serviceCert)
+}
+
 // refuseUnsignedKey is for a service whose key no charter proves, such as a recovered one. A hostile server can show any
 // recovered service under this name, and its key would replace the saved one. So the earlier trust file must accept a new key.
-//
-// Scripts from before trust files recover without signing the new key. If the member has voted for such a recovery on
-// this machine, the key passes too.
 func (u *networkUp) refuseUnsignedKey(ctx context.Context, c *client.Client, name, serviceCert string) error {
 	saved, err := textfile.Read(serviceCert)
 	if err == nil && sameService(string(saved), string(c.ServiceCertificate())) {
 		return nil
 	}
-	if !fileExists(u.trustFileName()) || u.env.State().HasActed(c) {
+	if !fileExists(u.trustFileName()) {
 		return nil
 	}
 	err = u.askTrustFile(ctx, c)

@@ -20,8 +20,8 @@ func WarnOfHistory(ctx context.Context, env *command.Env, cl *client.Client, bod
 	return warning != ""
 }
 
-// ConfirmHistory is WarnOfHistory for a command that asks no other question. A script only gets the warning,
-// because it may keep an archive. It also asks before a retention.
+// ConfirmHistory is WarnOfHistory for a command that asks no other question. It also asks before a retention.
+// The command needs the flag --yes.
 func ConfirmHistory(ctx context.Context, cmd *cobra.Command, cl *client.Client, body []byte) error {
 	err := confirmRetention(ctx, cmd, cl, body)
 	if err != nil {
@@ -32,7 +32,7 @@ func ConfirmHistory(ctx context.Context, cmd *cobra.Command, cl *client.Client, 
 	if !warned {
 		return nil
 	}
-	return command.Confirm(env, cmd, "Go on, although that history may be lost?")
+	return command.ConfirmWarning(env, cmd, "Go on, although that history may be lost?")
 }
 
 // ConfirmHistory checks a proposal or a ballot that was signed elsewhere, before it is sent.
@@ -40,16 +40,19 @@ func (r *Prepared) ConfirmHistory(ctx context.Context, cmd *cobra.Command, cl *c
 	if r.Kind == client.KindProposal {
 		return ConfirmHistory(ctx, cmd, cl, r.Payload)
 	}
-	if !r.mayFavour() {
-		return nil
-	}
-	body, _ := cl.ProposalActions(ctx, r.ProposalID) // the ballot's own request reports an unknown proposal
-	return ConfirmHistory(ctx, cmd, cl, body)
-}
-
-// mayFavour reports whether the request is a ballot that may vote for its proposal.
-func (r *Prepared) mayFavour() bool {
 	var payload struct{ Ballot string }
 	err := json.Unmarshal(r.Payload, &payload)
-	return err == nil && r.Kind == client.KindBallot && !isAgainst(payload.Ballot)
+	if err == nil && r.Kind == client.KindBallot {
+		return ConfirmBallot(ctx, cmd, cl, r.ProposalID, payload.Ballot)
+	}
+	return nil
+}
+
+// ConfirmBallot is ConfirmHistory for a ballot that may vote for its proposal.
+func ConfirmBallot(ctx context.Context, cmd *cobra.Command, cl *client.Client, id, ballot string) error {
+	if isAgainst(ballot) {
+		return nil
+	}
+	body, _ := cl.ProposalActions(ctx, id) // the ballot's own request reports an unknown proposal
+	return ConfirmHistory(ctx, cmd, cl, body)
 }

@@ -65,8 +65,6 @@ func VotesOn(ctx context.Context, cmd *cobra.Command, cl *client.Client, members
 	}
 	if !v.conn.Env().OnTerminal() { // there, the preview of the vote has said it
 		WarnOfHosts(ctx, v.conn.Env(), cl, body)
-		WarnOfHistory(ctx, v.conn.Env(), cl, v.favoured)
-		warnOfRetention(ctx, v.conn.Env(), cl, v.favoured)
 	}
 	if err != nil || !signing.NeedsSigning(body) {
 		return v // the ballot's own request reports an unknown proposal

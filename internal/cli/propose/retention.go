@@ -10,21 +10,15 @@ import (
 	"synod/internal/member/propdiff"
 )
 
-// warnOfRetention says what a proposal lets nodes delete, and reports whether that is anything.
-func warnOfRetention(ctx context.Context, env *command.Env, cl *client.Client, body []byte) (warned bool) {
+// confirmRetention says what a proposal lets nodes delete, and asks if that is anything.
+func confirmRetention(ctx context.Context, cmd *cobra.Command, cl *client.Client, body []byte) error {
+	env := command.ConnOf(cmd).Env()
 	warnings := propdiff.RetentionWarnings(ctx, cl, body)
+	if len(warnings) == 0 {
+		return nil
+	}
 	for _, warning := range warnings {
 		command.Warn(env, "%s", warning)
 	}
-	return len(warnings) > 0
-}
-
-// confirmRetention also asks, unless a script runs the command.
-func confirmRetention(ctx context.Context, cmd *cobra.Command, cl *client.Client, body []byte) error {
-	env := command.ConnOf(cmd).Env()
-	warned := warnOfRetention(ctx, env, cl, body)
-	if !warned {
-		return nil
-	}
-	return command.Confirm(env, cmd, "Go on, although these transactions would be deleted for good?")
+	return command.ConfirmWarning(env, cmd, "Go on, although these transactions would be deleted for good?")
 }

@@ -39,9 +39,9 @@ its fingerprint from the operator, and pass --next-identity or --fingerprint.
 
 The command lists what has changed since your last visit. On hardware, it warns of
 a change that no signed ballots explain, and of a machine that was never allowed.
-On a terminal, it then asks you to confirm. In a script, it sends nothing, and
-prints the flag that confirms the warnings. Lost transactions always need
---accept-loss. No flag accepts a banned machine.
+It sends nothing until you confirm each warning, by an answer or with the flag
+that it prints. Lost transactions always need --accept-loss. No flag accepts a
+banned machine.
 
 With seats, the command waits until more than half of the seats have offered their
 ledgers, and refuses the recovery if another seat's ledger is longer.

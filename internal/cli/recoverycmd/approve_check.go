@@ -180,7 +180,7 @@ func (a *approveCommand) remember(ctx context.Context, approvers []*approver) er
 		}
 		if !shown {
 			a.say("the recovery has the new key %s: %s", command.ShortID(a.attempt.result.ServiceKey), a.describeProof(m.Verdict.Proof))
-			a.show(m.Verdict, m.Warnings)
+			a.show(m.Verdict)
 			if !m.Verdict.Recovery.Hardware {
 				a.say("the nodes are virtual, so their host can read your share, as it can read all their data")
 			}

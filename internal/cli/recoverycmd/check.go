@@ -78,7 +78,7 @@ func (r *recoveryCheck) checksCode() bool {
 }
 
 func (r *recoveryCheck) consent() recovery.Consent {
-	return recovery.Consent{Loss: r.acceptLoss, Verdict: r.acceptChanges, Copy: r.isCopy, Command: recovery.CommandStep}
+	return recovery.Consent{Loss: r.acceptLoss, Verdict: r.acceptChanges, Copy: r.isCopy}
 }
 
 // review has an offer reviewed for a single step, in which the member names the keys of both services.
@@ -139,8 +139,7 @@ func (r *recoveryCheck) verify(ctx context.Context, cmd *cobra.Command, cl *clie
 	if err != nil {
 		return nil, r.advised(err, verdict, false)
 	}
-	_, warnings := verdict.Unanswered(r.consent())
-	r.show(verdict, warnings)
+	r.show(verdict)
 	if !verdict.Recovery.Hardware {
 		command.Warn(r.env, virtualNode)
 	}
@@ -215,8 +214,7 @@ func (r *recoveryCheck) unchecked(ctx context.Context, cmd *cobra.Command, cl *c
 		return r.advised(err, verdict, false)
 	}
 	command.Warn(r.env, "the following is reported by the node, and not verified:")
-	_, warnings := verdict.Unanswered(r.consent())
-	r.showLedger(verdict, warnings)
+	r.showLedger(verdict)
 	return nil
 }
 

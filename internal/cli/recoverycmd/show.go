@@ -10,12 +10,12 @@ import (
 	"synod/internal/store/founding"
 )
 
-// virtualNode is a warning of the single steps, where scripts expect it.
+// virtualNode is a warning of the single steps, in which the member names the new key.
 const virtualNode = "the node is virtual, so its founding statement proves nothing"
 
 // show prints an accepted verdict, and warns of what it does not prove.
-func (r *recoveryCheck) show(v *recovery.Verdict, warnings []recovery.Finding) {
-	r.showLedger(v, warnings)
+func (r *recoveryCheck) show(v *recovery.Verdict) {
+	r.showLedger(v)
 	if v.MachineUnchecked {
 		command.Warn(r.env, "this machine has not saved the lost service's join policy, so only your policy file says which firmware and chips may get your share")
 	}
@@ -25,7 +25,7 @@ func (r *recoveryCheck) show(v *recovery.Verdict, warnings []recovery.Finding) {
 }
 
 // showLedger tells a person in words what has changed. Only a log gets the digests, for auditors.
-func (r *recoveryCheck) showLedger(v *recovery.Verdict, warnings []recovery.Finding) {
+func (r *recoveryCheck) showLedger(v *recovery.Verdict) {
 	if !r.env.OnTerminal() {
 		r.showDigests(v.Recovery)
 	}
@@ -36,11 +36,10 @@ func (r *recoveryCheck) showLedger(v *recovery.Verdict, warnings []recovery.Find
 	r.say("%s", line)
 	r.tell(v.Notices)
 	for _, d := range v.Doubts {
-		if d.Kind == recovery.Tables && v.Lost > 0 && !slices.Contains(warnings, d) { // an accepted loss answers it unread
+		if d.Kind == recovery.Tables && v.Lost > 0 { // an accepted loss answers it unread
 			r.say("%s", d.Text)
 		}
 	}
-	r.warnOf(warnings)
 }
 
 func (r *recoveryCheck) say(format string, a ...any) {
@@ -62,7 +61,7 @@ func (r *recoveryCheck) warnOf(doubts []recovery.Finding) {
 	}
 }
 
-// showDigests prints what members can compare with each other. Standard output stays as scripts know it.
+// showDigests prints what members can compare with each other.
 func (r *recoveryCheck) showDigests(c *founding.Checked) {
 	line := func(name, text string) { r.say("%-18s  %s", name, text) }
 	line("founding statement", c.Digest)

@@ -85,7 +85,7 @@ func (s *successionSigner) afterwards(cmd *cobra.Command, n *command.Conn, names
 	defer done()
 	_, err = cl.Get(ctx, succession.Path, nil)
 	if synod.HasStatus(err, http.StatusNotFound) {
-		return // CCF, or an earlier release
+		return // CCF has no such route
 	}
 	want, err := s.said()
 	if err != nil {

@@ -59,7 +59,9 @@ func newChange(env *command.Env, spec propose.Spec, done string, plan func(conte
 	spec.Plan = func(context.Context, *cobra.Command, *client.Client, client.Action) ([]client.Action, error) {
 		return actions, nil
 	}
-	return propose.NewCommand(env, spec)
+	c := propose.NewCommand(env, spec)
+	command.AddYes(c)
+	return c
 }
 
 // readSeating returns an error for a service that cannot have seats.

@@ -136,7 +136,7 @@ func (r *report) facts() (lines []string) {
 	if r.hasKeepers() {
 		add("keepers", strings.TrimPrefix(r.Keepers.String(), "keepers "))
 	} else if r.Keepers != nil {
-		add("keepers", "none")
+		add("keepers", "none, so members must approve each recovery themselves")
 	}
 	if r.Margins != nil {
 		add("keys", strings.Join(r.Margins.Lines, " "))

@@ -13,6 +13,7 @@ import (
 	"synod"
 	"synod/client"
 	"synod/internal/base/hint"
+	"synod/internal/base/oldest"
 	"synod/internal/cli/command"
 	"synod/internal/consortium/rules"
 	"synod/internal/consortium/todo"
@@ -71,6 +72,7 @@ func New(env *command.Env) *cobra.Command {
 	s := &survey{env: env, cmd: c, conn: command.NewConn(env, c)}
 	s.conn.SignsNothing = true
 	s.conn.ReportsConflict = true
+	s.conn.NeedsPresentNode = true
 	f := c.Flags()
 	f.Lookup("timeout").Usage = "time limit"
 	f.StringArrayVar(&s.as, "as", nil, "show what waits for the member with this key; may be repeated")
@@ -135,6 +137,10 @@ func (s *survey) askService(parent context.Context) error {
 	if err == nil {
 		defer done()
 		network, err = cl.Network(ctx)
+	}
+	if errors.As(err, new(*oldest.Error)) {
+		s.note(aboutTasks, errors.New("the node is too old"))
+		return err
 	}
 	if err != nil {
 		s.note(aboutTasks, errors.New("the service could not be verified"))

@@ -55,7 +55,7 @@ func TestParseRefusesWhatItWouldNotCompare(t *testing.T) {
 
 func TestWithheldResponseIsNotAnEmptyOne(t *testing.T) {
 	file, certificate := ledgerCharter(t)
-	in := Input{Charter: file, ServiceCertificate: certificate, Found: true}
+	in := Input{Charter: file, ServiceCertificate: certificate}
 	paths := Check(in).Need
 	if len(paths) == 0 {
 		t.Fatal("the check needs no response")

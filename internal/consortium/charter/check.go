@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 
+	"synod/internal/base/oldest"
 	"synod/internal/base/printable"
 	"synod/internal/crypto/trusted"
 	"synod/internal/store/founding"
@@ -48,15 +49,9 @@ type check struct {
 	key     string   // the fingerprint of the service's key
 	state   *state
 	result  Result
-	// start is the statement of the service's start. It is nil if the service cannot show one.
-	start *founding.Statement
-	// first is start, if all its digests could be compared.
+	// first is the statement of the service's start, if the service shows one and all its digests could be compared.
 	first *founding.Statement
-	// earlierRelease is set if the founding is that of a server from before charters.
-	earlierRelease bool
-	// laterRelease is set if the constitution is taken for that of a later release.
-	laterRelease bool
-	// excused is set if a part of the charter has been replaced by what the service has.
+	// excused is set if the charter's constitution has been replaced by that of the last release.
 	excused bool
 }
 
@@ -84,12 +79,8 @@ func round(in *Input) (result *Result, need []string, err error) {
 		return nil, nil, err
 	}
 	if c.charter != nil {
-		c.start = c.findStart()
-		c.allowShippedLedger()
-		c.allowServersEntra()
-		c.allowEarlierRelease()
+		c.allowShippedLedger(oldest.Release)
 		c.allowShippedFounding()
-		c.allowLaterRelease()
 		if err := c.compareFirst(); err != nil {
 			return nil, nil, err
 		}

@@ -8,5 +8,5 @@
 //
 // Reading order: charter.go (the file), request.go (the charter of a managed network), wire.go and check.go,
 // then first.go (the first transaction), present.go and members.go (the present state), and verdict.go.
-// earlier.go, released.go, later.go, entra.go and start.go have the exceptions that keep scripts from before charters working.
+// released.go accepts what a server of the last release founds for the same request.
 package charter

@@ -14,12 +14,7 @@ import (
 func (c *check) compareFirst() error {
 	row := cmp.Or(c.state.founding.Origin, c.state.founding.Current)
 	if row == nil {
-		// A newer node that has just joined, and has no ledger yet, also shows no statement.
-		if c.lenient() && c.in.Responses[pathFounding].Status == statusNotFound {
-			c.warn("the service has no founding statement, like those of 0.1.0 and 0.2.0, so only its present state is compared with the charter")
-		} else {
-			c.differs(StagePresent, FieldStatement, "the service has none, like those of 0.1.0, 0.2.0 and CCF, so nothing shows how it was founded")
-		}
+		c.differs(StagePresent, FieldStatement, "the service has none, like those of 0.1.0, 0.2.0 and CCF, so nothing shows how it was founded")
 		return nil
 	}
 	statement, err := founding.Parse(row.Statement)
@@ -33,19 +28,28 @@ func (c *check) compareFirst() error {
 	if err := c.compareEvidence(row, statement); err != nil {
 		return err
 	}
-	if c.start == nil {
+	// A recovered service has its first statement only in its history, and a host can recover a ledger that it has written itself.
+	if statement.Kind != founding.Start {
 		c.differs(StagePresent, FieldStatement, "the service has been recovered, so its statement does not show how it was founded")
 		return nil
 	}
-	if statement.Kind != founding.Start {
-		c.differs(StagePresent, FieldStatement, "the service has been recovered. Its founding is compared as its own history shows it, but the recovery is NOT checked: "+
-			"ask the other members whether they have recovered it with the key %s", c.key)
-	}
-	c.first = c.start
+	c.first = statement
 	if c.state.founding.Origin != nil && !c.charter.wantsSealing() {
 		c.differs(StagePresent, FieldSealing, "the service has resumed from sealed files, but the charter wants members to recover it")
 	}
 	return c.compareDigests(c.first.Tables)
+}
+
+// firstConstitution returns the digest of the oldest constitution that the service shows.
+func (c *check) firstConstitution() string {
+	row := cmp.Or(c.state.founding.Origin, c.state.founding.Current)
+	if row != nil {
+		statement, err := founding.Parse(row.Statement) // compareFirst reports a malformed one
+		if err == nil && statement.Kind == founding.Start {
+			return statement.Tables.Constitution
+		}
+	}
+	return founding.ConstitutionDigest(c.state.constitution)
 }
 
 // compareEvidence checks the code that made the service's key. That code also decides the first join policy,

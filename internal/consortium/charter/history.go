@@ -4,13 +4,11 @@ package charter
 // constitution may count the operator's vote, and the operator is active before them. It can then give
 // itself a key, take a share, and restore all that the charter names. The shipped constitution prevents that.
 func (c *check) compareHistory() {
-	isOwn := c.charter.Operator != nil && c.charter.OwnConstitution != ""
-	if isOwn {
-		c.warn("the network has your own constitution. If that counts the operator's vote, the operator decides alone until a founder is active, " +
-			"and this check cannot find all that it may do. Use the voting rules of the managed constitution")
-	} else if !c.laterRelease { // whose constitution is unknown
+	if c.charter.Operator == nil || c.charter.OwnConstitution == "" {
 		return
 	}
+	c.warn("the network has your own constitution. If that counts the operator's vote, the operator decides alone until a founder is active, " +
+		"and this check cannot find all that it may do. Use the voting rules of the managed constitution")
 	if c.charter.Operator.Share || c.first == nil || c.result.Differs(StageFounding) {
 		return
 	}
@@ -20,9 +18,7 @@ func (c *check) compareHistory() {
 		return
 	}
 	history := c.in.History()
-	if !history.Complete && c.lenient() {
-		c.warn("the node does not show %s", what)
-	} else if !history.Complete {
+	if !history.Complete {
 		c.differs(StagePresent, FieldEncryptionKey, "the node does not show %s: synod ledger verify --governance lists them", what)
 	}
 	for _, key := range history.Keys {

@@ -60,8 +60,6 @@ func (c *check) compareApplication() {
 	case !native && len(c.charter.LedgerSetup) > 0:
 		c.differs(StageFounding, FieldApplication, "the node runs JavaScript applications, but the charter is that of a ledger")
 	case has == none && c.state.info.Status == tables.ServiceOpening: // the constitution has yet to install it
-	case (c.earlierRelease || c.laterRelease) && want != none:
-		c.notCompared("the present application, because another release has its own version of it")
 	default:
 		c.compare(FieldApplication, "its digest", has, want)
 	}
@@ -123,7 +121,7 @@ func (c *check) compareIssuers() {
 // compareAnchor compares the tables that no route shows, by the digests that an open service has of them.
 func (c *check) compareAnchor() error {
 	anchor := c.state.founding.Anchor
-	if anchor == nil || c.first == nil || c.earlierRelease {
+	if anchor == nil || c.first == nil {
 		if c.first == nil || c.activeFounders() > 0 {
 			c.notCompared("what votes have written to other tables, such as a ledger's users: synod ledger verify --governance lists all votes")
 		}

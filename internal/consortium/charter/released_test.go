@@ -12,9 +12,10 @@ import (
 	"synod/internal/consortium/genesis"
 	"synod/internal/lab/testkit"
 	"synod/internal/store/founding"
+	"synod/internal/store/tables"
 )
 
-// make upgrade checks the digests themselves, against each release's server.
+// make upgrade checks the digests themselves, against the last release's server.
 func TestShippedFoundingIsExcusedOnlyForTheSameRequest(t *testing.T) {
 	shipped := shippedFoundings[len(shippedFoundings)-1]
 	sealed := reboot.SealedResume.Words().Name
@@ -30,14 +31,11 @@ func TestShippedFoundingIsExcusedOnlyForTheSameRequest(t *testing.T) {
 		{"another application", shipped.constitution, func(c *check) { c.charter.Application.Name = "sample" }, false},
 		{"the founders' own text", shipped.constitution, func(c *check) { c.charter.OwnConstitution = "own" }, false},
 		{"no operator", shipped.constitution, func(c *check) { c.charter.Operator = nil }, false},
-		{"an explicit charter", shipped.constitution, func(c *check) { c.in.Found = false }, false},
 		{"named code", shipped.constitution, func(c *check) { c.charter.Code = []byte("{}") }, false},
 	} {
-		c := &check{
-			in:      &Input{Found: true},
-			charter: &Charter{Constitution: "present", Operator: &Operator{}, Application: &Application{Name: shipped.application}},
-			start:   &founding.Statement{Tables: founding.Digests{Constitution: row.founded}},
-		}
+		c := &check{charter: &Charter{Constitution: "present", Operator: &Operator{}, Application: &Application{Name: shipped.application}}, state: &state{}}
+		statement := founding.Statement{Version: founding.Version, Kind: founding.Start, Tables: founding.Digests{Constitution: row.founded}}
+		c.state.founding.Current = &tables.Founding{Statement: testkit.Must(json.Marshal(statement))}
 		row.change(c)
 		c.allowShippedFounding()
 		got := [3]bool{c.excused, c.charter.Constitution == row.founded, c.charter.Application.Digest == shipped.bundle}
@@ -57,6 +55,7 @@ func actionsOf(t *testing.T, release string) string {
 	return actions
 }
 
+// The files of 0.5.0 stand in for those of the last release, which may be the same as the present ones.
 func TestShippedLedgerIsExcusedOnlyForReleasedFiles(t *testing.T) {
 	present := testkit.Must(genesis.Network{Ledger: &genesis.Ledger{}}.Constitution())
 	actions, _, _ := strings.Cut(constitutions.Managed(), "\n// Two more actions")
@@ -69,12 +68,12 @@ func TestShippedLedgerIsExcusedOnlyForReleasedFiles(t *testing.T) {
 		{"0.5.0", old, true, true},
 		{"another setup", strings.Replace(old, `"type": "Private"`, `"type": "Public"`, 1), true, false},
 		{"more code", old + "\nactions.delete('remove_member');", false, false},
-		{"a release without charters", strings.Replace(present, actions, actionsOf(t, "0.3.0"), 1), false, false},
+		{"an older release", strings.Replace(present, actions, actionsOf(t, "0.3.0"), 1), false, false},
 	} {
 		setup, _ := cutSetup(present)
-		c := &check{in: &Input{Found: true}, charter: &Charter{Constitution: founding.ConstitutionDigest(present), Operator: &Operator{}, LedgerSetup: setup}}
+		c := &check{charter: &Charter{Constitution: founding.ConstitutionDigest(present), Operator: &Operator{}, LedgerSetup: setup}}
 		c.state = &state{constitution: row.founded}
-		c.allowShippedLedger()
+		c.allowShippedLedger("0.5.0")
 		matches := c.charter.Constitution == founding.ConstitutionDigest(row.founded)
 		if c.excused != row.excused || matches != row.matches {
 			t.Errorf("%s: got the warning: %t, and a match: %t, want %t and %t", row.name, c.excused, matches, row.excused, row.matches)

@@ -38,7 +38,7 @@ func (c *check) compareSealing() {
 		c.differs(StagePresent, FieldSealing, "nodes may seal the service's keys and resume without members, but the charter wants members to recover it")
 	case c.charter.Operator == nil:
 		c.warn("the charter wants sealed resume, but a reboot needs members until they pass set_sealed_resume with allowed=true")
-	case c.state.info.Status != tables.ServiceOpening || c.earlierRelease:
+	case c.state.info.Status != tables.ServiceOpening:
 		c.differs(StagePresent, FieldSealing, "nodes may not seal the service's keys, so a reboot needs members, but the charter wants sealed resume")
 	}
 }
@@ -50,7 +50,7 @@ func (c *check) expectedSealing() readers.Verdict {
 		return readers.Unknown
 	case c.charter.wantsSealing() && c.charter.Operator != nil:
 		return readers.Yes
-	case c.charter.wantsSealing(), len(c.result.Differences) > 0, c.first == nil, c.excused, c.laterRelease:
+	case c.charter.wantsSealing(), len(c.result.Differences) > 0, c.first == nil, c.excused:
 		return readers.Unknown
 	}
 	return readers.No

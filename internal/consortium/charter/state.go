@@ -36,7 +36,6 @@ type state struct {
 	}
 	version struct {
 		Application string `json:"application"`
-		Release     string `json:"ccf_version"`
 	}
 }
 
@@ -89,7 +88,7 @@ func (r *reader) decode(path string, into any) {
 	}
 }
 
-// decodeIfKnown is for a route that CCF and earlier releases lack. An interface that withholds a route responds with 503.
+// decodeIfKnown is for a route that CCF lacks. An interface that withholds a route responds with 503.
 func (r *reader) decodeIfKnown(path string, into any) {
 	if r.node.Responses[path].Status != statusNotFound {
 		r.decode(path, into)

@@ -49,7 +49,7 @@ func (c *check) conclude() {
 	case len(r.Differences) == 0:
 		r.Accepted = true
 		r.Verdict = "the service matches the charter" + c.proof()
-		if c.excused || c.first == nil {
+		if c.excused {
 			r.Verdict = "apart from the warning, " + r.Verdict
 		}
 	case c.first == nil && c.charter.Code != nil && r.Differs(StagePresent, FieldCode):
@@ -72,15 +72,12 @@ func (c *check) concludeChanges() {
 	} else if c.excused {
 		r.Verdict = "apart from the warning, " + r.Verdict
 	}
-	switch {
-	case c.in.AcceptChanges == r.Changes:
-		r.Accepted = true
-		r.Verdict += "; you have accepted the differences"
-	case c.lenient() && c.foundersCouldDecide():
-		r.Accepted = true
-	default:
+	if c.in.AcceptChanges != r.Changes {
 		r.Hint = "ask the other founders, not the operator, whether they have decided each of these, and whether their service has the key " + c.key
+		return
 	}
+	r.Accepted = true
+	r.Verdict += "; you have accepted the differences"
 }
 
 func (c *check) proof() string {
@@ -88,32 +85,6 @@ func (c *check) proof() string {
 		return ", as hardware proves"
 	}
 	return ", as reported by the service: this can be verified only on hardware, with code that the charter lists"
-}
-
-// lenient reports whether the check may be part of a script from before charters, which has to keep working.
-// No such script names code for a new network.
-func (c *check) lenient() bool { return c.in.Found && c.charter.Code == nil }
-
-// foundersCouldDecide reports whether enough founders are active to have voted for the differences. Since
-// the founding is right, the charter's constitution has admitted each of them. But some constitutions let
-// the first active member decide alone, so what bears on the keys needs more than half of the founders.
-func (c *check) foundersCouldDecide() bool {
-	voted := slices.DeleteFunc(slices.Clone(c.result.Differences), func(d Difference) bool { return d.Field == FieldStatement })
-	if len(voted) == 0 && c.charter.Operator != nil && c.charter.Operator.Share {
-		return true // the charter lets the operator recover without a vote
-	}
-	bearsOnKeys := slices.ContainsFunc(voted, func(d Difference) bool {
-		return !slices.Contains([]string{FieldApplication, FieldUsers, FieldIssuers, FieldSettings}, d.Field)
-	})
-	// Before a recovery, the host's own rules may have been in force, and have marked founders as active. Only the
-	// first statement speaks against that, and it comes from a ledger that the host has chosen. Unknown rules can do the same.
-	if c.result.Differs(StagePresent, FieldStatement) || c.laterRelease {
-		return c.first != nil && !bearsOnKeys && c.activeFounders() > 0
-	}
-	if bearsOnKeys {
-		return c.first != nil && 2*c.activeFounders() > len(c.charter.Members)
-	}
-	return c.activeFounders() > 0
 }
 
 func (c *check) activeFounders() (count int) {

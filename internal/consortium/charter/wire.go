@@ -7,7 +7,6 @@ import (
 	"synod"
 	"synod/internal/consortium/readers"
 	"synod/internal/crypto/attest/snp"
-	"synod/internal/store/tables"
 	"synod/internal/trust/evidence"
 )
 
@@ -26,12 +25,6 @@ type Input struct {
 	ServiceCertificate string `json:"service_certificate"`
 	// Charter has the bytes of the file. Without it, only the keys in Members are compared.
 	Charter []byte `json:"charter,omitempty"`
-	// Found says that a command has found the charter by itself, perhaps in a script that is older than
-	// charters. Unless it names code, founders' votes and recoveries, the rules of another release and a
-	// server's settings for Entra are then warnings.
-	Found bool `json:"found,omitempty"`
-	// Release is the caller's version, such as synod-0.4.0. Without it, no node counts as a later one.
-	Release string `json:"-"`
 	// Policy has the allowed code for a charter that names none. It may be nil.
 	Policy *evidence.Policy `json:"-"`
 	// Members are those who are about to activate.
@@ -48,8 +41,6 @@ type Input struct {
 	Responses map[string]evidence.Response `json:"responses,omitempty"`
 	// History returns who could ever read the service's data. Only some charters need it. It may be nil.
 	History func() *readers.Answer `json:"-"`
-	// FirstFounding returns the oldest founding statement in the history of a recovered service. It may be nil.
-	FirstFounding func() (*tables.Founding, error) `json:"-"`
 	// Roots are for simulated chips in tests. No JSON sets them.
 	Roots snp.Roots `json:"-"`
 }

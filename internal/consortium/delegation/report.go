@@ -49,12 +49,12 @@ type Report struct {
 	State   State `json:"state"`
 	// Reason says why it is blocked, or what it waits for. It must not name files or addresses of the keeper's machine.
 	Reason string `json:"reason,omitempty"`
-	// Remedy is set if it is blocked. Keepers up to 0.4.0 leave it out.
+	// Remedy is set if it is blocked.
 	Remedy Remedy `json:"remedy,omitempty"`
 	// Holds is the newest transaction that the keeper demands of a recovery, and Tables the digests that it demands.
 	Holds  synod.TxID       `json:"holds,omitzero"`
 	Tables founding.Digests `json:"tables"`
-	// Signed is the last succession that it has signed, if any. Keepers up to 0.4.0 leave it out.
+	// Signed is the last succession that it has signed, if any.
 	Signed Succession `json:"signed,omitzero"`
 	// IntervalSeconds is the time until its next report.
 	IntervalSeconds uint32 `json:"interval_seconds"`

@@ -191,7 +191,7 @@ func (j *Judge) tally(tx *proposals.Transaction) *vote {
 	switch {
 	case v.Supported || v.hasMajority():
 	case j.Rows == nil:
-		v.refusal = "you have not voted for " + name + ", and nodes up to 0.4.0 do not show enough to verify the other ballots"
+		v.refusal = "you have not voted for " + name + ", and the node does not show enough to verify the other ballots"
 	default:
 		v.refusal = fmt.Sprintf("%s has the signed yes of only %d of %d members", name, v.Yes, v.Voters)
 	}

@@ -235,7 +235,6 @@ func (a *Answer) basis() []string {
 		"openssl pkey -pubin -in NAME_enc_pubk.pem -outform DER | openssl sha256",
 		"It assumes valid evidence, and code and constitutions that keep secrets. synod identity verify compares them with your policy.",
 		"The application decides what its callers read. Whoever can pass a proposal can change all of this.",
-		"Nodes of 0.3.0 and earlier do not hide the operator from applications.",
 		"Public tables, and the entries of a public ledger, are not encrypted.",
 	}
 }

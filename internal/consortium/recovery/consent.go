@@ -19,22 +19,7 @@ type Consent struct {
 	// Copy says that the original goes on, and ReplaceOriginal that a copy is to succeed it.
 	Copy            bool `json:"-"`
 	ReplaceOriginal bool `json:"replace_original"`
-
-	// Command is set on the command line.
-	Command Command `json:"-"`
 }
-
-// Command is a set of kinds of commands.
-type Command int
-
-// The commands.
-const (
-	CommandApprove Command = 1 << iota // synod recovery approve, and a signature of the succession
-	CommandStep                        // synod recovery open, share get and share submit
-
-	noCommand   Command = 0
-	allCommands         = CommandApprove | CommandStep
-)
 
 // answer is a set of things that a member can say.
 type answer int
@@ -47,25 +32,21 @@ const (
 	replaces                        // Consent.ReplaceOriginal
 )
 
-// rules has one row for each kind of doubt. On hardware, a doubt stops everybody until one of its answers is given. The host
-// of virtual nodes can read and forge all anyway, so there some commands only warn, as released scripts expect.
-var rules = map[Kind]struct {
-	answers        answer
-	warnsOnVirtual Command
-}{
-	Loss:         {acceptsLoss | copiesRules, noCommand}, // the original keeps what a copy lacks
-	Fork:         {acceptsLoss, noCommand},
-	Copy:         {makesCopy | replaces, CommandStep},
-	Tables:       {readsVerdict | acceptsLoss, CommandStep}, // an older ledger has other tables
-	Machine:      {readsVerdict, noCommand},
-	UndecidedBan: {readsVerdict, noCommand},
-	SilentKeeper: {readsVerdict | makesCopy, allCommands}, // nobody signs for a copy
-	JoinPolicy:   {readsVerdict, allCommands},
-	OwnVote:      {readsVerdict, allCommands},
-	UnseenResult: {readsVerdict, allCommands},
-	NoState:      {readsVerdict, allCommands},
-	Snapshot:     {readsVerdict, allCommands},
-	VirtualNodes: {readsVerdict, allCommands},
+// answers has one row for each kind of doubt. A doubt stops every caller until one of its answers is given.
+var answers = map[Kind]answer{
+	Loss:         acceptsLoss | copiesRules, // the original keeps what a copy lacks
+	Fork:         acceptsLoss,
+	Copy:         makesCopy | replaces,
+	Tables:       readsVerdict | acceptsLoss, // an older ledger has other tables
+	Machine:      readsVerdict,
+	UndecidedBan: readsVerdict,
+	SilentKeeper: readsVerdict | makesCopy, // nobody signs for a copy
+	JoinPolicy:   readsVerdict,
+	OwnVote:      readsVerdict,
+	UnseenResult: readsVerdict,
+	NoState:      readsVerdict,
+	Snapshot:     readsVerdict,
+	VirtualNodes: readsVerdict,
 }
 
 // hasRead also takes the ID for the number in the consent. The members of one command may have seen different parts of a loss.
@@ -89,26 +70,17 @@ func (c Consent) answersTo(v *Verdict) answer {
 	return given
 }
 
-// Unanswered returns the doubts that stop a member, and those of which it only has to be warned.
-func (v *Verdict) Unanswered(c Consent) (stops, warnings []Finding) {
-	for _, d := range v.Doubts {
-		rule := rules[d.Kind]
-		switch {
-		case rule.answers&c.answersTo(v) != 0:
-		case rule.warnsOnVirtual&c.Command != 0 && !v.Recovery.Hardware:
-			warnings = append(warnings, d)
-		default:
-			stops = append(stops, d)
-		}
-	}
-	return stops, warnings
+// unanswered returns the doubts that stop a member.
+func (v *Verdict) unanswered(c Consent) []Finding {
+	given := c.answersTo(v)
+	return slices.DeleteFunc(slices.Clone(v.Doubts), func(d Finding) bool { return answers[d.Kind]&given != 0 })
 }
 
 // DoubtError has doubts that need a member's consent.
 type DoubtError struct {
 	// Doubts has all that Needs would accept.
 	Doubts []Finding
-	// Notices has the verdict's, for a command. It would otherwise show them only once the member has consented.
+	// Notices has the verdict's. Otherwise a member would see them only after it has consented.
 	Notices []Finding
 	// Needs is the least that the member has to add to its consent.
 	Needs  Consent
@@ -129,21 +101,17 @@ func (e *DoubtError) Error() string {
 
 // CheckDoubts returns a *DoubtError unless a consent is enough. It ignores a refusal.
 func (v *Verdict) CheckDoubts(c Consent) error {
-	stops, warnings := v.Unanswered(c)
+	stops := v.unanswered(c)
 	if len(stops) == 0 {
 		return nil
 	}
-	e := &DoubtError{Doubts: slices.Concat(stops, warnings), SeenAt: v.SeenAt}
-	if c.Command != 0 {
-		e.Notices = v.Notices
-	}
+	e := &DoubtError{Doubts: stops, Notices: v.Notices, SeenAt: v.SeenAt}
 	e.Needs.ReplaceOriginal = slices.ContainsFunc(stops, func(d Finding) bool { return d.Kind == Copy })
 	c.ReplaceOriginal = true
 	isEnough := func(loss uint64, verdict string) bool {
 		more := c
 		more.Loss, more.Verdict = loss, verdict
-		left, _ := v.Unanswered(more)
-		return len(left) == 0
+		return len(v.unanswered(more)) == 0
 	}
 	switch {
 	case isEnough(c.Loss, c.Verdict):

@@ -25,11 +25,9 @@ func TestKeepersForkCountsLikeTheMembersOwn(t *testing.T) {
 		keepers.Keeper = &delegation.Keeper{Member: recoveries.MemberID, State: delegation.Blocked, Signed: delegation.Succession{ServiceKey: "X", Root: root}}
 		change(own)
 		change(keepers)
-		for _, command := range []recovery.Command{recovery.CommandApprove, recovery.CommandStep} {
-			got, want := outcome(keepers.Review(), recovery.Consent{Command: command}), outcome(own.Review(), recovery.Consent{Command: command})
-			if got != want {
-				t.Errorf("%s, command %d: needs %s, want %s", name, command, got, want)
-			}
+		got, want := outcome(keepers.Review(), recovery.Consent{}), outcome(own.Review(), recovery.Consent{})
+		if got != want {
+			t.Errorf("%s: needs %s, want %s", name, got, want)
 		}
 	}
 }
@@ -40,16 +38,16 @@ func TestKeeperThatFallsSilentAfterTheVoteStopsTheSignature(t *testing.T) {
 	s.Keeper = &delegation.Keeper{Member: recoveries.MemberID, State: delegation.Recovering}
 	s.Known.Accepted = testkit.Must(s.Review().Accept(recovery.Consent{})).Accepted
 	s.Keeper.State = delegation.Silent
-	stops, warnings := s.Review().Unanswered(recovery.Consent{Command: recovery.CommandApprove})
-	if len(stops) == 0 {
-		t.Errorf("the member signs, with %d warnings", len(warnings))
+	got := outcome(s.Review(), recovery.Consent{})
+	if got != "id" {
+		t.Errorf("the signature needs %s, want id", got)
 	}
 }
 
 func TestKeeperThatHasSignedThisRecoveryMayStop(t *testing.T) {
 	s := recoveries.NewScene(true)
 	s.Keeper = &delegation.Keeper{Member: recoveries.MemberID, State: delegation.Silent, Signed: delegation.Succession{ServiceKey: s.ServiceKey}}
-	got := outcome(s.Review(), recovery.Consent{Command: recovery.CommandApprove})
+	got := outcome(s.Review(), recovery.Consent{})
 	if got != "-" {
 		t.Errorf("needs %s", got)
 	}
@@ -61,8 +59,8 @@ func TestHelpWithACopyAnswersNoSilentKeeperAtTheSignature(t *testing.T) {
 	s.MarkAsCopy()
 	s.Keeper = &delegation.Keeper{Member: recoveries.MemberID, State: delegation.Silent}
 	v := s.Review()
-	s.Known.Accepted = testkit.Must(v.Accept(recovery.Consent{Command: recovery.CommandApprove, Copy: true})).Accepted
-	got := outcome(s.Review(), recovery.Consent{Command: recovery.CommandApprove, ReplaceOriginal: true})
+	s.Known.Accepted = testkit.Must(v.Accept(recovery.Consent{Copy: true})).Accepted
+	got := outcome(s.Review(), recovery.Consent{ReplaceOriginal: true})
 	if got != "id" {
 		t.Errorf("the signature needs %s, want id", got)
 	}

@@ -53,7 +53,7 @@ func TestRemovedNodeCannotChooseTheSecret(t *testing.T) {
 	s.Known.Explain = func(majority.Question) *majority.Answer {
 		return &majority.Answer{Decisions: []majority.Decision{{Proposal: "p", Yes: 2, Voters: 3}}}
 	}
-	if outcome(s.Review(), recovery.Consent{Command: recovery.CommandApprove}) == "-" {
+	if outcome(s.Review(), recovery.Consent{}) == "-" {
 		t.Error("copied ballots settle the vote, and nothing shows that the removal's rekey is the service's")
 	}
 }

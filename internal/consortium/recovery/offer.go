@@ -22,7 +22,7 @@ type Offer struct {
 	Keepers []delegation.Keeper
 	// Proposals has the state of each proposal that the node lists, by ID. It is nil if the node does not say.
 	Proposals map[string]tables.ProposalState
-	// JoinPolicy is that of a service which is not open yet, or nil. Nodes up to 0.5.0 do not say whether it admits them.
+	// JoinPolicy is that of a service which is not open yet, or nil.
 	JoinPolicy *attest.Policy
 	// IsOpen says that the service shows an anchor.
 	IsOpen bool

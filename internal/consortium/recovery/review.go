@@ -87,7 +87,7 @@ func (r *review) otherService() *Finding {
 	const noPath = "no recovery leads from the key %s to the service %s: "
 	ledger := r.offer.Ledger()
 	if ledger == nil {
-		return finding(OtherService, noPath+"the node shows no founding statement of its recovery, or is of a release up to 0.2.0", r.known.Key, r.offer.Key)
+		return finding(OtherService, noPath+"the node shows no founding statement of its recovery", r.known.Key, r.offer.Key)
 	}
 	return finding(OtherService, noPath+"the ledger is signed with the key %.64q, which is not that of your copy of the previous identity",
 		r.known.Key, r.offer.Key, ledger.ServiceKey)

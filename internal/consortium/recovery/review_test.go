@@ -55,7 +55,7 @@ func TestTableOfRecoveries(t *testing.T) {
 		s := row.Scene()
 		v := s.Review()
 		s.Known.Named = true // as in each single step
-		got := []string{kindsOf(v), outcome(v, recovery.Consent{Command: recovery.CommandApprove}), outcome(s.Review(), recovery.Consent{Command: recovery.CommandStep})}
+		got := []string{kindsOf(v), outcome(v, recovery.Consent{}), outcome(s.Review(), recovery.Consent{})}
 		if !slices.Equal(got, []string{row.Kinds, row.Approve, row.Step}) {
 			t.Errorf("%s: got %q, want %q, %q, %q\n%v %v", row, got, row.Kinds, row.Approve, row.Step, v.Refusal, v.Doubts)
 		}
@@ -98,7 +98,7 @@ func TestConsentFitsNoOtherVerdict(t *testing.T) {
 		s.Tables.Users = "x"
 		return s
 	}
-	consent := recovery.Consent{Verdict: changed().Review().ID, Command: recovery.CommandApprove}
+	consent := recovery.Consent{Verdict: changed().Review().ID}
 	if outcome(changed().Review(), consent) != "-" {
 		t.Fatal("the consent does not fit its own verdict")
 	}
@@ -207,7 +207,7 @@ func TestAnotherChangeExplainsNoVote(t *testing.T) {
 		s.Tables.Application = "x"
 		v := s.Review()
 		if v.Find(recovery.OwnVote) == nil {
-			t.Errorf("%s may have passed, although only the application has changed; a single step needs %q", action, outcome(v, recovery.Consent{Command: recovery.CommandStep}))
+			t.Errorf("%s may have passed, although only the application has changed; a single step needs %q", action, outcome(v, recovery.Consent{}))
 		}
 	}
 }

@@ -33,7 +33,7 @@ type ballotReader struct {
 	failure  error
 }
 
-// explain is recovery.Known.Explain. Nodes up to 0.5.0 serve no ballots, and a host can withhold them.
+// explain is recovery.Known.Explain. A host can withhold the ballots.
 func (b *ballotReader) explain(q majority.Question) *majority.Answer {
 	rows := majority.Rows{}
 	for _, group := range founding.VotedGroups {

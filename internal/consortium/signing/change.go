@@ -8,7 +8,7 @@ import (
 )
 
 // signChange adds a statement about what a proposal does to the members. Unlike one about the resulting set, it
-// still counts if another proposal passes first. The record does not keep it, because 0.4.0 could not read that.
+// still counts if another proposal passes first. The record keeps only the statement about the set.
 func (d *decision) signChange(from, to []succession.Member, proposal string) {
 	change := changeOf(from, to)
 	s := d.statement(succession.KindChange)
@@ -37,18 +37,6 @@ func (m *moment) statementsOf(proposal string) []*succession.Signed {
 	return found
 }
 
-// provesMembersBySets is provesMembers for a verifier of 0.4.0, which reads no changes, and awaits nobody.
-func (m *moment) provesMembersBySets(c *succession.Consortium) bool {
-	present := succession.Keys(m.members)
-	if slices.Equal(present, succession.Keys(c.Members)) {
-		return true
-	}
-	released := *c
-	released.SetAwaited(nil)
-	chain, err := released.Follow(slices.DeleteFunc(slices.Clone(m.messages), succession.IsChange))
-	return err == nil && chain.HasMembers(present)
-}
-
 // isMissed reports whether a trust file that is older than the member's record may lack its signature under the
 // present members. A member who was admitted before them, and has activated after them, has no such file. So each
 // set with this member that a vote has signed stands for one. So does the set before a change: nobody signs the founders.
@@ -70,7 +58,7 @@ func (d *decision) isMissed() bool {
 		for _, key := range keys {
 			file.Members = append(file.Members, succession.Member{Key: key})
 		}
-		if !d.provesMembersBySets(file) {
+		if !d.provesMembers(file) {
 			return true
 		}
 	}

@@ -43,7 +43,7 @@ type Output struct {
 	// Replaces has the services that the member gives up by these statements, if they had another address.
 	// If one still commits transactions, the present service is a copy: the caller then drops this Output.
 	Replaces []Original `json:"replaces,omitempty"`
-	// Warnings has the doubts about a recovery that have not stopped its succession.
+	// Warnings has the drawbacks of a succession that the member has accepted.
 	Warnings []recovery.Finding `json:"warnings,omitempty"`
 	// Notices has those of the recovery's verdict.
 	Notices []recovery.Finding `json:"notices,omitempty"`
@@ -227,9 +227,6 @@ func (d *decision) advance() {
 	case d.provesMembers(known):
 		// From here on, the service cannot bring back an earlier set.
 		d.believe(d.members, d.awaitedAfter(known))
-		if !d.in.Keeper && !d.provesMembersBySets(known) {
-			d.signMembers(d.members, "", false)
-		}
 	case d.provesKey(known, d.key):
 		r.Consortium = known // its floor stays, so that the signatures so far still count
 		d.out.Unproven = changeOf(known.Members, d.members)

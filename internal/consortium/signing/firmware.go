@@ -115,7 +115,7 @@ func (d *decision) vouchedForFirmware(proposalID, firmware string) bool {
 	return d.out.Unproven == nil && len(d.signersOf(firmware)[proposalID]) > 0
 }
 
-// signFirmware adds a statement about a firmware. The record does not keep it, because 0.5.0 could not read that.
+// signFirmware adds a statement about a firmware. The record does not keep it.
 func (d *decision) signFirmware(firmware, proposal string) {
 	s := d.statement(succession.KindFirmware)
 	s.Firmware = firmware

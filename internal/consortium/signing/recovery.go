@@ -65,7 +65,7 @@ func ReadOffer(node *evidence.Gatherer, certificate string) (*recovery.Offer, er
 func (m *moment) readFoundings() (*founding.Answer, error) {
 	answer := &founding.Answer{}
 	err := getJSON(m.node, "/node/founding?earlier=true", answer)
-	if err != nil && !synod.HasStatus(err, statusNotFound) { // CCF, and releases up to 0.2.0
+	if err != nil && !synod.HasStatus(err, statusNotFound) { // CCF has no such route
 		return nil, err
 	}
 	return answer, nil
@@ -139,14 +139,11 @@ func (d *decision) judge(offer *recovery.Offer, known recovery.Known, records []
 	if err != nil {
 		return nil, err
 	}
-	consent := recovery.Consent{
-		Loss: want.AcceptLoss, Verdict: want.AcceptChanges, ReplaceOriginal: want.ReplaceOriginal, Copy: want.Copy, Command: recovery.CommandApprove,
-	}
+	consent := recovery.Consent{Loss: want.AcceptLoss, Verdict: want.AcceptChanges, ReplaceOriginal: want.ReplaceOriginal, Copy: want.Copy}
 	if want.ByKeeper { // its own review has found no doubt, and its member's state may be older
 		consent.Verdict = verdict.ID
 	}
 	r := &Reviewed{Verdict: verdict, Previous: known.Key, Copy: want.Copy}
-	_, r.Warnings = verdict.Unanswered(consent)
 	r.Approval, err = verdict.Accept(consent)
 	if err == nil || errors.Is(err, recovery.ErrUnvouched) {
 		return r, nil

@@ -13,7 +13,6 @@ type Reviewed struct {
 	Verdict *recovery.Verdict
 	// Approval is also nil while no host has vouched for a virtual node.
 	Approval *recovery.Approval
-	Warnings []recovery.Finding
 	// Previous is the newest key before this one that the member knows.
 	Previous string
 	// Operators has the keys of the lost service's operator members, from the member's record.

@@ -121,7 +121,6 @@ func (d *decision) succeed(named []string, offer *recovery.Offer, want Recovery)
 		if err != nil {
 			return err
 		}
-		d.out.Warnings = reviewed.Warnings
 		d.out.Notices = reviewed.Verdict.Notices
 	}
 	err = d.refuseLoss(lost, want)

@@ -74,7 +74,7 @@ func (d *decision) voteMembers(proposalID string, body []byte, known bool) error
 	d.out.Change = changeOf(d.members, next)
 	votes, err := d.canVote(proposalID)
 	if votes {
-		d.signMembers(next, proposalID, false) // for verifiers of 0.4.0
+		d.signMembers(next, proposalID, false)
 		d.signChange(d.members, next, proposalID)
 	}
 	return err

@@ -117,7 +117,7 @@ func (e *Electorate) readBallots(ctx context.Context, read Reader, proposalID st
 	if err != nil {
 		return tables.ProposalInfo{}, err
 	}
-	if p.Voters == nil && p.Ballots() > 0 { // nodes of 0.1.0 do not list them
+	if p.Voters == nil && p.Ballots() > 0 { // a node need not list them
 		for _, m := range e.Members {
 			p.Voters = append(p.Voters, m.ID)
 		}

@@ -71,7 +71,7 @@ func (c *Consortium) Activate(ctx context.Context, n *Node) error {
 
 // check makes the comparison of synod member activate.
 func (c *Consortium) check(ctx context.Context) error {
-	in := charter.Input{Charter: c.Charter, Found: true} // the node's binary can be that of an earlier release
+	in := charter.Input{Charter: c.Charter}
 	for i, name := range c.names {
 		keys, err := activation.KeysBeside(name)
 		if err != nil {

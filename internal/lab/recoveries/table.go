@@ -184,7 +184,7 @@ func Table() []Row {
 		{"new shares of a secret that descends from the anchor's", hardware, "", "-", "-", all, func(s *Scene) { s.rekey("newer", "seen") }},
 		{"new shares of another secret", hardware, "tables", "id", "id", all, func(s *Scene) { s.rekey("forged", "older") }},
 		{"other tables, cut", virtual, "loss tables", "4", "4", all, func(s *Scene) { s.Tables.Users = "x"; s.cut() }},
-		{"other tables in a copy", virtual, "copy +tables", "replace", "-", all, func(s *Scene) { s.Tables.Users = "x"; s.MarkAsCopy() }},
+		{"other tables in a copy", virtual, "copy +tables", "replace", "replace", all, func(s *Scene) { s.Tables.Users = "x"; s.MarkAsCopy() }},
 		{"other tables, and an unknown host", virtual, "unvouched", "refused", "-", unheard, func(s *Scene) { s.Tables.Users = "x"; s.Known.Hosts = nil }},
 		{"away for a recovery", virtual, "+tables", "-", "-", atLaterKey, (*Scene).stayAway},
 		{"away for a recovery", hardware, "tables", "id", "id", atLaterKey, func(s *Scene) { s.stayAway(); s.Known.Earlier = []string{keyA} }},
@@ -194,16 +194,16 @@ func Table() []Row {
 		{"no state", hardware, "no_state", "id", "id", noState, func(s *Scene) { s.Known.Seen = nil }},
 		{"another service's anchor", hardware, "no_state", "id", "id", damaged, func(s *Scene) { s.Seen.Anchor.ServiceKey = keyX }},
 		{"an unrecorded snapshot", hardware, "snapshot", "id", "id", all, func(s *Scene) { s.Previous.Snapshot = "x" }},
-		{"an unrecorded snapshot", virtual, "snapshot", "-", "-", all, func(s *Scene) { s.Previous.Snapshot = "x" }},
+		{"an unrecorded snapshot", virtual, "snapshot", "id", "id", all, func(s *Scene) { s.Previous.Snapshot = "x" }},
 		{"a recorded snapshot", hardware, "", "-", "-", all, func(s *Scene) { s.Previous.Snapshot, s.Previous.SnapshotRecorded = "x", true }},
 
 		{"a vote without effect", hardware, "vote", "id", "id", noVotes, (*Scene).vote},
-		{"a vote without effect", virtual, "vote", "-", "-", noVotes, (*Scene).vote},
+		{"a vote without effect", virtual, "vote", "id", "id", noVotes, (*Scene).vote},
 		{"a rejected vote", virtual, "+unseen_result", "-", "-", noVotes, func(s *Scene) { s.vote(); s.result = tables.ProposalRejected }},
 		{"a rejected vote", hardware, "vote", "id", "id", noVotes, func(s *Scene) { s.vote(); s.result = tables.ProposalRejected }},
 		{"a vote that has passed", virtual, "+tables +unseen_result", "-", "-", noVotes, (*Scene).voteAndPass},
 		{"a vote that has passed", hardware, "tables unseen_result", "id", "id", noVotes, (*Scene).voteAndPass},
-		{"a dropped vote among changes", virtual, "vote +tables", "-", "-", noVotes, func(s *Scene) { s.voteAndPass(); s.result = tables.ProposalDropped }},
+		{"a dropped vote among changes", virtual, "vote +tables", "id", "id", noVotes, func(s *Scene) { s.voteAndPass(); s.result = tables.ProposalDropped }},
 		{"a lost vote", hardware, "loss tables vote", "4+id", "4+id", noVotes, func(s *Scene) { s.vote(); s.cut(); s.Tables.Users = "x" }},
 		{"a dropped vote", hardware, "tables vote", "id", "id", noVotes, func(s *Scene) { s.vote(); s.Tables.Members = "x" }},
 		{"a vote that may have passed", hardware, "tables unseen_result", "id", "id", noVotes, func(s *Scene) { s.vote(); s.Tables.Users = "x" }},
@@ -212,7 +212,7 @@ func Table() []Row {
 		{"a silent keeper", virtual, "+silent_keeper", "-", "-", ofPerson, func(s *Scene) { s.hasKeeper = true }},
 
 		{"a copy", hardware, "copy", "replace", "replace", all, (*Scene).MarkAsCopy},
-		{"the recovery of a copy", virtual, "copy", "replace", "-", all, func(s *Scene) { s.MarkAsCopy(); s.Again() }},
+		{"the recovery of a copy", virtual, "copy", "replace", "replace", all, func(s *Scene) { s.MarkAsCopy(); s.Again() }},
 		{"a copy that a majority has signed", hardware, "", "-", "-", opened, func(s *Scene) { s.MarkAsCopy(); s.Known.Signed = true }},
 		{"a copy's own recovery", hardware, "", "-", "-", atLaterKey, func(s *Scene) {
 			s.MarkAsCopy()

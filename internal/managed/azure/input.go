@@ -9,6 +9,7 @@ import (
 	"encoding/base64"
 	"encoding/json"
 	"encoding/pem"
+	"errors"
 	"fmt"
 	"maps"
 	"net/http"
@@ -392,6 +393,14 @@ func (s *Server) checkLocation(l, target string) error {
 
 func invalidName(network string) string {
 	return fmt.Sprintf("Invalid network name: %.80q. Use 3 to 32 letters, digits and hyphens. Begin with a letter, and do not end with a hyphen.", network)
+}
+
+// CheckName returns an error for a name that no network can have.
+func CheckName(network string) error {
+	if !networkName.MatchString(network) {
+		return errors.New(invalidName(network))
+	}
+	return nil
 }
 
 // checkID returns an *Error if a name in the path is invalid.

@@ -4,8 +4,6 @@ import (
 	"context"
 	"crypto/rand"
 	"encoding/hex"
-	"encoding/json"
-	"errors"
 	"net/http"
 	"time"
 
@@ -15,7 +13,6 @@ import (
 	"synod/internal/member/ask"
 	"synod/internal/member/state"
 	"synod/internal/store/founding"
-	"synod/internal/store/tables"
 	"synod/internal/trust/evidence"
 )
 
@@ -31,7 +28,6 @@ func Check(ctx context.Context, c *client.Client, in charter.Input) (*charter.Re
 		in.Time = time.Now()
 	}
 	in.History = func() *readers.Answer { return Readers(ctx, c, readers.Unknown) }
-	in.FirstFounding = func() (*tables.Founding, error) { return firstFounding(ctx, c) }
 	return charter.Run(in, func(path string) (evidence.Response, error) {
 		response, err := c.Do(ctx, client.Request{Method: http.MethodGet, Path: path})
 		if response == nil {
@@ -61,30 +57,6 @@ func Readers(ctx context.Context, c *client.Client, sealing readers.Verdict) *re
 	}
 	record.ExpectSealing(sealing)
 	return record.Answer(readers.FromNode)
-}
-
-// firstFounding reads the oldest founding statement from the change feed. No other route has it after a recovery.
-func firstFounding(ctx context.Context, c *client.Client) (*tables.Founding, error) {
-	ctx, cancel := context.WithTimeout(ctx, historyLimit(ctx))
-	defer cancel()
-	err := ask.ServesHistory(ctx, c)
-	if err != nil {
-		return nil, err
-	}
-	var change struct{ Writes []readers.Write }
-	enough := errors.New("the first statement has come")
-	err = c.Follow(ctx, client.Feed{Path: "/node/changes?maps=" + tables.Foundings, FromStart: true}, func(e client.Event) error {
-		err := json.Unmarshal(e.Data, &change)
-		if err == nil && len(change.Writes) > 0 {
-			return enough
-		}
-		return err
-	})
-	if !errors.Is(err, enough) {
-		return nil, err
-	}
-	row := &tables.Founding{}
-	return row, json.Unmarshal(change.Writes[0].Value, row)
 }
 
 func historyLimit(ctx context.Context) time.Duration {

@@ -37,8 +37,7 @@ type Checked struct {
 // member, and whose network has this service's key or address.
 //
 // The server has reported both, so it can lead a founder to a service that no charter binds, or only a weaker
-// one. So the member's other charters are compared too. Some of them can only warn, because scripts use the
-// same keys for several networks.
+// one. So the member's other charters are compared too.
 func (s Store) Check(ctx context.Context, c *client.Client, address string, in charter.Input) (*Checked, error) {
 	out := &Checked{key: keyOf(string(c.ServiceCertificate())), members: in.Members}
 	in.Responses = map[string]evidence.Response{} // all charters are compared with the same state
@@ -53,7 +52,9 @@ func (s Store) Check(ctx context.Context, c *client.Client, address string, in c
 		if saved == nil {
 			return Check(ctx, c, in)
 		}
-		return Check(ctx, c, found(in, saved))
+		bySaved := in
+		bySaved.Charter = saved.Charter
+		return Check(ctx, c, bySaved)
 	}
 	var err error
 	switch {
@@ -84,11 +85,6 @@ func (c *Checked) checkKnown(compare comparison, rivals []*Saved) (err error) {
 	var warnings []string
 	activatedBefore := c.Saved == nil
 	c.Result, err = compare(c.Saved)
-	if err == nil && c.Saved != nil && c.Saved.isOfRecovered(c.Result) {
-		warnings = append(warnings, c.Saved.unused(c.Result))
-		c.Saved = nil
-		c.Result, err = compare(nil)
-	}
 	if err != nil {
 		return err
 	}
@@ -116,22 +112,22 @@ func (c *Checked) checkKnown(compare comparison, rivals []*Saved) (err error) {
 	return nil
 }
 
-// checkUnknown is for a service that the server has reported for none of the founder's networks.
+// checkUnknown is for a service that the server has reported for none of the founder's networks. It may
+// still be one that waits for the founder, so the newest such network's charter decides.
 func (c *Checked) checkUnknown(compare comparison, candidates []*Saved) (err error) {
 	for _, other := range candidates {
-		if other.namesCode() && other.awaits(c.members) {
-			return c.enforce(compare, other)
+		if !other.awaits(c.members) || (other.Refused && !other.namesCode()) {
+			continue
 		}
+		err = c.enforce(compare, other)
+		if err == nil && c.Accepted && len(other.ServiceKeys) > 0 {
+			c.Saved = nil // its own network has another key, and still needs the charter
+		}
+		return err
 	}
 	var warnings []string
 	for _, other := range candidates {
-		result, err := compare(other)
-		if err == nil && result.Accepted && len(other.ServiceKeys) == 0 {
-			c.Result = result // after --no-wait, nothing may have told the network's key
-			c.Verdict += " (" + other.File() + ")"
-			c.Warnings = append(c.Warnings, warnings...) // an old charter must not hide a newer one
-			return nil
-		}
+		result, _ := compare(other) // the comparison below reports a node that fails
 		warnings = append(warnings, other.unused(result))
 	}
 	c.Result, err = compare(nil)
@@ -185,18 +181,12 @@ func (c *Checked) BeginRecords(ctx context.Context, dir state.Dir, cl *client.Cl
 	for _, m := range c.members {
 		member := &records.Member{State: dir, Client: cl, ID: m.MemberID()}
 		_, err := member.Begin(ctx, consortium)
-		// Operators sign no successions, and earlier releases take none.
+		// Operators sign no successions, and CCF's nodes take none.
 		if reason := signing.ReasonOf(err); err != nil && reason != signing.ReasonNotMember && reason != signing.ReasonUnsupported {
 			return err
 		}
 	}
 	return nil
-}
-
-func found(in charter.Input, saved *Saved) charter.Input {
-	in.Charter = saved.Charter
-	in.Found = true
-	return in
 }
 
 // naming returns the charters that have one of the members, the newest first, and warnings for those that cannot be read.
@@ -241,7 +231,7 @@ func ownOf(all []*Saved, key, address string) *Saved {
 	return nil
 }
 
-// namesCode reports whether the charter names code. No script from before charters makes such a one.
+// namesCode reports whether the charter names code. Its founder does not trust the server, so no word of the server excuses it.
 func (s *Saved) namesCode() bool {
 	parsed, err := charter.Parse(s.Charter)
 	return err != nil || parsed.Code != nil
@@ -253,15 +243,6 @@ func (s *Saved) awaits(members []charter.Own) bool {
 	return err != nil || slices.ContainsFunc(members, func(m charter.Own) bool {
 		return parsed.Names(m.MemberID()) && !slices.Contains(s.Activated, m.MemberID())
 	})
-}
-
-// isOfRecovered reports whether a repeated request has met a recovered service, which it cannot have founded.
-// Scripts from before charters do that, and none of them names code.
-func (s *Saved) isOfRecovered(result *charter.Result) bool {
-	if s.namesCode() || !s.Repeated {
-		return false
-	}
-	return result.Changes != "" && result.Differs(charter.StagePresent, charter.FieldStatement)
 }
 
 // unused returns the warning for a charter that does not bind the service. result may be nil.

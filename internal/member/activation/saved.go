@@ -1,7 +1,6 @@
 package activation
 
 import (
-	"bytes"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -49,9 +48,6 @@ type Saved struct {
 	OtherKeys []string `json:"other_keys,omitempty"`
 	// Activated has the members who have passed the check.
 	Activated []synod.MemberID `json:"activated,omitempty"`
-	// Repeated says that the founder has used a network of this name before. If the service turns
-	// out to be a recovered one, the request has not founded it.
-	Repeated bool `json:"repeated,omitempty"`
 	// Refused says that the request has failed. A network of this name may be somebody else's, so Note ignores it.
 	Refused bool `json:"refused,omitempty"`
 
@@ -108,7 +104,6 @@ func (s Store) Save(network string, charter []byte, address, certificate string)
 		return old, nil
 	}
 	saved := &Saved{Version: savedVersion, Network: network, Created: time.Now(), Charter: charter, dir: s.dirOf(network)}
-	saved.Repeated = old != nil && len(old.Activated) > 0 && bytes.Equal(old.Charter, charter)
 	saved.add(address, certificate)
 	if err := wholefile.MkdirAll(saved.dir, 0o700); err != nil {
 		return nil, err

@@ -13,7 +13,6 @@ import (
 	"synod/client"
 	"synod/internal/crypto/identity"
 	"synod/internal/lab/testkit"
-	"synod/internal/store/tables"
 )
 
 // dialSilent returns a client of a node whose feed begins, and has no event.
@@ -44,7 +43,7 @@ func TestErrorDoesNotNameALimitThatWasNotReached(t *testing.T) {
 	}
 }
 
-// A node of release 0.5.0 reads its whole ledger, and sends a position now and then.
+// A node that has not listed the transactions of governance yet reads its whole ledger, and sends a position now and then.
 func TestReaderGivesUpOnANodeThatWouldNeedHours(t *testing.T) {
 	t.Parallel()
 	node := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -64,21 +63,4 @@ func TestReaderGivesUpOnANodeThatWouldNeedHours(t *testing.T) {
 	if !errors.Is(err, errTooSlow) {
 		t.Errorf("got %v, want %v", err, errTooSlow)
 	}
-}
-
-func TestFeedOfAnEarlierReleaseEndsWithASignature(t *testing.T) {
-	t.Parallel()
-	node := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if !strings.Contains(r.URL.Query().Get("maps"), tables.COSESignatures) {
-			http.Error(w, `{"error":{"code":"ResourceNotFound","message":"unknown"}}`, http.StatusNotFound)
-			return
-		}
-		w.Header().Set("content-type", "text/event-stream")
-		_, _ = fmt.Fprint(w, "id: 2.1\ndata: {}\n\nid: 2.50001\ndata: {}\n\n")
-	}))
-	t.Cleanup(node.Close)
-	c := testkit.Must(client.Dial(node.URL, client.WithServiceCertificate([]byte(identity.CertPEM(node.Certificate().Raw)))))
-	t.Cleanup(func() { c.Close() })
-	_, err := history(t.Context(), c, 50_000)
-	testkit.NoError(t, err)
 }

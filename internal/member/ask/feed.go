@@ -5,9 +5,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"math"
-	"net/http"
-	"slices"
 	"strings"
 	"time"
 
@@ -19,14 +16,14 @@ import (
 
 const (
 	// historyTime bounds the reading of a history, unless the caller's context has a deadline. A node that lists the
-	// transactions of governance needs only moments. One of release 0.5.0 reads its whole ledger instead.
+	// transactions of governance needs only moments. One that has not listed them yet reads its whole ledger.
 	historyTime = time.Minute
 	// respondTime is how long a node may take to begin. It may be down, or still be fetching its first ledger file.
 	respondTime = 5 * time.Second
 )
 
-// ServesHistory returns an error for a service that is being recovered. A reader of its feed would wait in vain.
-func ServesHistory(ctx context.Context, c *client.Client) error {
+// servesHistory returns an error for a service that is being recovered. A reader of its feed would wait in vain.
+func servesHistory(ctx context.Context, c *client.Client) error {
 	network, err := c.Network(ctx)
 	if err != nil {
 		return nil //nolint:nilerr // the request for the feed reports it
@@ -34,17 +31,6 @@ func ServesHistory(ctx context.Context, c *client.Client) error {
 	status := tables.ServiceStatus(network.ServiceStatus)
 	if status == tables.ServiceRecovering || status == tables.ServiceWaitingForRecoveryShares {
 		return errors.New("the service is being recovered, and serves no history until it is open")
-	}
-	return nil
-}
-
-// EndMarkers returns the maps that a feed of governance needs, besides its own, to show at once that it has reached the commit.
-// A node with the list of governance sends its position then. One of release 0.5.0 does so only after ten seconds, but reads
-// each transaction anyway, so the signatures can serve.
-func EndMarkers(ctx context.Context, c *client.Client) []string {
-	_, err := c.Get(ctx, fmt.Sprint("/node/governance?after=", int64(math.MaxInt64)), nil) // an empty page
-	if synod.HasStatus(err, http.StatusNotFound) {
-		return []string{tables.COSESignatures}
 	}
 	return nil
 }
@@ -80,7 +66,7 @@ func (p part) follow(ctx context.Context, c *client.Client, apply func(synod.TxI
 	began, allowed := time.Now(), timeLeft(ctx)
 	limited, cancel := context.WithTimeout(ctx, allowed)
 	defer cancel()
-	err := ServesHistory(limited, c)
+	err := servesHistory(limited, c)
 	if err != nil {
 		return err
 	}
@@ -89,7 +75,7 @@ func (p part) follow(ctx context.Context, c *client.Client, apply func(synod.TxI
 	if !p.since.IsZero() {
 		silence.Stop() // only the first transaction is sure to have an event
 	}
-	maps := strings.Join(slices.Concat(p.maps, EndMarkers(limited, c)), ",")
+	maps := strings.Join(p.maps, ",")
 	feed := client.Feed{Path: "/node/changes?maps=" + maps, Since: p.since, FromStart: true, Positions: true, Strict: true}
 	err = c.Follow(limited, feed, func(e client.Event) error {
 		silence.Stop()

@@ -27,8 +27,8 @@ func (o *Opening) Action() client.Action {
 // UseRecorded replaces each certificate by the one that the service has recorded for the same key.
 //
 // Members save their copies at different times, so after a renewal they have different certificates of
-// one key. Each would then submit a proposal of its own, and none would get a majority. Nodes of CCF and
-// of releases up to 0.3.0 would also refuse all but the newest certificate.
+// one key. Each would then submit a proposal of its own, and none would get a majority. Nodes of CCF
+// would also refuse all but the newest certificate.
 func (o *Opening) UseRecorded(ctx context.Context, cl *client.Client) {
 	// An interface may serve /gov alone. Then the member's own copies stay, and the node judges them.
 	lost, err := Previous(ctx, cl)

@@ -57,7 +57,7 @@ func HasVoted(ctx context.Context, cl *client.Client, proposalID string, member 
 	if err != nil || len(listed.Voters) == listed.Ballots() {
 		return slices.Contains(listed.Voters, member), err
 	}
-	// Nodes of 0.1.0 do not list the voters.
+	// A node need not list the voters.
 	err = cl.Governance(ctx, govwire.BallotResource(proposalID, member), nil)
 	if hasCode(err, synod.CodeVoteNotFound) {
 		return false, nil

@@ -47,7 +47,7 @@ func Status(ctx context.Context, cl *client.Client) (*delegation.Summary, error)
 func Delegations(ctx context.Context, cl *client.Client) ([]byte, error) {
 	resp, err := cl.Get(ctx, govwire.PathKeepers, nil)
 	if synod.HasStatus(err, http.StatusNotFound) {
-		return nil, hint.Add(errors.New("the node knows no keepers: it runs CCF, or a release up to 0.3.0"), "upgrade all nodes of the service first")
+		return nil, hint.Add(errors.New("the node knows no keepers"), "keepers need a service whose nodes run Synod, not CCF")
 	}
 	if err != nil {
 		return nil, err

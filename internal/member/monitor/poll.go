@@ -12,7 +12,9 @@ import (
 
 	"synod/client"
 	"synod/internal/base/hint"
+	"synod/internal/base/oldest"
 	"synod/internal/consortium/majority"
+	"synod/internal/member/ask"
 	"synod/internal/member/state"
 	"synod/internal/store/filelock"
 	"synod/internal/store/founding"
@@ -38,6 +40,10 @@ type Monitor struct {
 	notices    []Alert           // see Outcome
 	unsaved    *State            // of the last poll, if the directory lacks it
 	searched   majority.Searches // by CheckVotes, which stores nothing
+
+	// hasFollowed is set once a node has proven the history to this process. From then on, the monitor asks for
+	// no version, because a node that calls itself too old would end the monitor.
+	hasFollowed bool
 
 	// failing is since when this process has seen polls fail. State.Failing can be from a clock that was ahead,
 	// but must not move, because a keeper's wait begins there.
@@ -108,7 +114,8 @@ func (m *Monitor) Poll(ctx context.Context) (Outcome, error) {
 	}
 	m.succession, m.notices = "", nil
 	failure := m.verifyHistory(ctx, state)
-	if state.Verified == nil { // a first contact that fails is a wrong address or file, not an alert
+	// A first contact that fails is a wrong address or file, and an old node is a skipped upgrade. Neither is an alert.
+	if state.Verified == nil || errors.As(failure, new(*oldest.Error)) {
 		return Outcome{}, failure
 	}
 	if failure == nil && m.Keeper != nil {
@@ -200,6 +207,13 @@ func (m *Monitor) verifyAllNodes(ctx context.Context, state *State) error {
 	for _, url := range urls {
 		known := state.Verified
 		node, err := m.connect(ctx, url, known)
+		if err == nil && !m.hasFollowed {
+			refusal := ask.CheckRelease(ctx, node.Client())
+			if errors.As(refusal, new(*oldest.Error)) {
+				node.Close()
+				return refusal
+			}
+		}
 		switch {
 		case err != nil && known != nil:
 			err = m.raiseFor(state, url, m.explainFloor(ctx, url, known, err))
@@ -222,6 +236,7 @@ func (m *Monitor) verifyAllNodes(ctx context.Context, state *State) error {
 		}
 	}
 	if m.node != nil {
+		m.hasFollowed = true
 		return nil
 	}
 	return errors.Join(failures...)

@@ -24,7 +24,7 @@ const (
 	retentionKeeps = "The present state stays, and so do all votes, proposals, users' data and signatures. Receipts that people have saved still verify, " +
 		"but nobody can get a new one for a deleted transaction."
 	retentionLasts = "This cannot be undone: a later vote can only stop further deletions."
-	retentionBinds = "Once something is deleted, nodes of 0.5.0 and earlier can no longer join, so there is no rollback to them. CCF's tools cannot read pruned files."
+	retentionBinds = "CCF's tools cannot read pruned files."
 )
 
 const periodBegins = "But nodes count only the time during which a period has been in force, so older transactions can stay for up to a whole period from now."

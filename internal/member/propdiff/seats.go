@@ -120,7 +120,7 @@ func hasRows(tx *kv.Tx, table string) (found bool) {
 	return found
 }
 
-// readSeats returns none for the nodes of CCF and of releases up to 0.3.0.
+// readSeats returns none for the nodes of CCF.
 func readSeats(ctx context.Context, read Reader) ([]seats.Seat, error) {
 	var list struct{ Value []seats.Seat }
 	err := read(ctx, "service/seats", &list)

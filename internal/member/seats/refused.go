@@ -18,7 +18,6 @@ import (
 const RefusedMax = 8
 
 // Refused returns the nodes that the primary has lately refused for nothing but their measurement, the newest first.
-// Nodes of releases up to 0.4.0 show none.
 func Refused(ctx context.Context, cl *client.Client) ([]evidence.Unlisted, error) {
 	primary, _, err := ReachPrimary(ctx, cl)
 	if err != nil {

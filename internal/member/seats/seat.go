@@ -76,7 +76,7 @@ func distinct(urls []string) []string {
 	return kept
 }
 
-// List returns the seats of a service, sorted by name. Nodes of CCF and of releases up to 0.3.0 show none.
+// List returns the seats of a service, sorted by name. Nodes of CCF show none.
 func List(ctx context.Context, cl *client.Client) ([]Seat, error) {
 	all, _, err := ListAt(ctx, cl)
 	return all, err
@@ -100,7 +100,7 @@ func ListAt(ctx context.Context, cl *client.Client) (_ []Seat, at synod.TxID, _ 
 }
 
 // ErrUnsupported is the error of ListWith for a node that lacks the route.
-var ErrUnsupported = errors.New("the node knows no seats: it runs CCF, or Synod 0.3.0 or earlier")
+var ErrUnsupported = errors.New("the node knows no seats: only the nodes of Synod have them")
 
 // ListWith is List for a caller that has the members already, and needs a node that supports seats.
 func ListWith(ctx context.Context, cl *client.Client, members []client.MemberInfo) ([]Seat, error) {

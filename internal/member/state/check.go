@@ -103,12 +103,6 @@ func (d Dir) HasSeen(cl *client.Client, policy *evidence.Policy) bool {
 	return d.has(cl, policy, func(k *known) bool { return len(k.marks) > 0 })
 }
 
-// HasActed reports whether a member on this machine has acted in a client's service, such as by a vote. Only such an
-// act writes the anchor's file.
-func (d Dir) HasActed(cl *client.Client) bool {
-	return d.has(cl, nil, func(k *known) bool { return k.anchor != nil || k.noted })
-}
-
 func (d Dir) has(cl *client.Client, policy *evidence.Policy, matches func(*known) bool) bool {
 	key, err := keyOf(cl.ServiceCertificate())
 	if err != nil {

@@ -232,11 +232,7 @@ func (d Dir) lostRemovals(ctx context.Context, cl *client.Client) (removal.List,
 
 // undoneIn also notes which of the lost removals hold, so that a later vote to add such a thing is no undoing.
 func (d Dir) undoneIn(ctx context.Context, cl *client.Client, group string, lost removal.List) (removal.List, error) {
-	path := "/node/watch?rows=" + group
-	if founding.RuleTables[group] != nil {
-		path = "/node/watch?rows=true" // nodes of 0.5.0 know only this
-	}
-	w, err := watchFrom(ctx, cl, path, synod.TxID{})
+	w, err := watchFrom(ctx, cl, "/node/watch?rows="+group, synod.TxID{})
 	if err != nil {
 		return nil, err
 	}

@@ -96,7 +96,7 @@ export async function encrypt(network: string, by: Held, given?: Expected, appro
     )
   if (isLocked(by)) throw new KeyLocked(by) // an approval tries again and again, and a verifier is costly
   const offer = await offered(network)
-  const expected: Expected = given ?? { known: await knownByHand(pin), consent: { step: true } }
+  const expected: Expected = given ?? { known: await knownByHand(pin), consent: {} }
   const { verdict, recorded } = await reviewOf(pin, by, expected)
   if (!verdict.recovery || verdict.refusal)
     return { share: { verdict: { id: '', ...verdict } }, pin, expected, others: [] }

@@ -111,7 +111,6 @@ export interface Consent {
   verdict?: string
   loss?: number
   copy?: boolean
-  step?: boolean
   replace_original?: boolean
 }
 

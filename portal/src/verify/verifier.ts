@@ -194,7 +194,6 @@ export interface Entry {
 export interface EncryptedShare {
   sealed: string // base64
   checked: Checked
-  warnings?: Finding[] | null // doubts that have not stopped the share
   notices?: Finding[] | null
   accepted?: string[] | null // for the member's later steps
   error?: string

@@ -34,8 +34,6 @@ type shareReview struct {
 	Consent struct {
 		recovery.Consent
 		Beside bool `json:"copy"`
-		// Step lets those doubts pass of which a single step on the command line only warns. The page shows them.
-		Step bool `json:"step"`
 	} `json:"consent"`
 }
 
@@ -87,9 +85,6 @@ func (o *shareOptions) sealReviewed(share secrets.Share) string {
 	}
 	consent := o.Review.Consent.Consent
 	consent.Copy = o.Review.Consent.Beside
-	if o.Review.Consent.Step {
-		consent.Command = recovery.CommandStep
-	}
 	approval, err := verdict.Accept(consent)
 	if errors.Is(err, recovery.ErrUnvouched) {
 		return failure(err) // the verdict does not have this refusal
@@ -105,8 +100,7 @@ func (o *shareOptions) sealReviewed(share secrets.Share) string {
 	if err != nil {
 		return failure(err)
 	}
-	_, warnings := verdict.Unanswered(consent)
-	return encode(map[string]any{"sealed": sealed, "checked": verdict.Recovery, "warnings": warnings, "notices": verdict.Notices, "accepted": approval.Accepted})
+	return encode(map[string]any{"sealed": sealed, "checked": verdict.Recovery, "notices": verdict.Notices, "accepted": approval.Accepted})
 }
 
 // checkShareKey is needed because nothing signs a virtual node's statement. The managed service relays it, and

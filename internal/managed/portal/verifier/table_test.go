@@ -151,9 +151,9 @@ func (r browserRun) check(t *testing.T, got played) {
 	}
 	wantShare("after an approval that answers no doubt", r.approval, r.Stops() == "")
 
-	// On virtual nodes, a single step stops where that of the command line does. On hardware, each doubt stops it.
+	// A single step stops where that of the command line does.
 	recoveries.CheckKinds(t, got.Step, r.StepKinds())
-	passes := r.Step == "-" && (!r.Hardware || r.Kinds == "")
+	passes := r.Step == "-"
 	wantShare("in a single step", r.step, passes)
 	wantShare("with consent", r.consent, !passes && r.Step != "refused")
 }

@@ -85,7 +85,6 @@ export function SubmitShare({
     >
       <ShareExposure checked={checked} threshold={threshold} />
       <Notices list={share.notices} />
-      <Findings list={share.warnings ?? undefined} />
       <StatementDetails checked={checked} />
       {!checked.hardware && <SharedKey others={others} />}
       {pin.before && (

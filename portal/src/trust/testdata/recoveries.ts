@@ -104,7 +104,7 @@ async function takeStep({ first, step, consent, policy }: Story): Promise<string
   let ready = await encrypt('bank', key)
   if ('verdict' in ready.share && ready.share.verdict.refusal) ready = await check({})
   await send(ready)
-  if ('sealed' in ready.share) return textOf(ready.share.warnings, ready.share.notices)
+  if ('sealed' in ready.share) return textOf(ready.share.notices)
   const { id, lost, refusal, doubts, notices } = ready.share.verdict
   shown = consent
   if (!refusal) await send(await check({ verdict: id, loss: lost, replace_original: true }))

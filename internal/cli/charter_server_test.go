@@ -12,10 +12,7 @@ import (
 	"synod/internal/ledgerapp"
 	"synod/internal/member/activation"
 	"synod/internal/member/state"
-	"synod/serve"
 )
-
-// The tests in this file are about scripts from before charters, which pass no flag to member activate.
 
 // shippedStart is the start of a managed network of alice and bob, with the constitution in shipped.js.
 const shippedStart = `"type": "Start", "start": {"constitution_files": ["shipped.js"], "members": [` + startAlice + `,
@@ -37,29 +34,15 @@ func (f *founders) createShipped(constitution string, replace ...string) (stop f
 	return stop
 }
 
-// excusesOnly checks that a constitution gets a warning, and that this excuses nothing else.
-func (f *founders) excusesOnly(constitution, warning string) {
+// refusesBothWays checks that the saved charter and --charter get one verdict.
+func (f *founders) refusesBothWays(member, why string) {
 	f.t.Helper()
-	for _, c := range [][3]string{
-		{"bob_enc", "host_enc", "encryption key: "},
-		{"operator.json", "bob.json", `members: member \w+ is not in the charter`},
-		{`": 2`, `": 1`, "recovery threshold: "},
-	} {
-		stop := f.createShipped(constitution, c[0], c[1])
-		f.refuses("--as alice", c[2])
-		stop()
-	}
-	defer f.createShipped(constitution)()
-	f.refuses("--as alice --charter charter.json", "constitution: the service was founded with")
-	f.run(0, "member activate --as alice", "(?s)warning: "+warning+".*apart from the warning, the service matches")
-	f.run(0, "attest policy "+f.env["SYNOD_URL"]+" --out policy.json", "")
-	f.run(0, "charter write --request request.json --policy policy.json", "")
-	f.save(f.env["SYNOD_URL"])
-	f.refuses("--as bob", "constitution: the service was founded with")
+	f.refuses("--as "+member, why)
+	f.refuses("--as "+member+" --charter charter.json", why)
 }
 
 // No service here is opened, so none asks an issuer for its keys.
-func TestFoundCharterExcusesOnlyTheServersEntra(t *testing.T) {
+func TestServerCannotChooseItsOwnEntra(t *testing.T) {
 	f := newFounders(t)
 	f.native = ledgerapp.New
 	f.requestShipped(`"kind": "ledger", "aadBasedSecurityPrincipals": [{"principalId": "carol", "tenantId": "OUR-TENANT", "ledgerRoleName": "reader"}],`)
@@ -72,43 +55,16 @@ func TestFoundCharterExcusesOnlyTheServersEntra(t *testing.T) {
 	f.createShipped(constitution(genesis.Entra{}))
 	f.run(0, "member activate --as alice --charter charter.json", "\nthe service matches the charter")
 
-	own := constitution(genesis.Entra{Authority: "https://login.example", IssuerV1: "https://sts.example", Roots: f.text("host_cert.pem")})
-	for _, c := range [][2]string{
-		{`"carol"`, `"mallory"`},
-		{"/our-tenant/", "/their-tenant/"},
-		{"confidential-ledger.azure.com", "another.example"},
-		{"inFavour * 2", "inFavour * 9"},
-		{"const foundingActions", "let foundingActions"},
-	} {
-		stop := f.createShipped(strings.ReplaceAll(own, c[0], c[1]))
-		f.refuses("--as alice", "constitution: the service was founded with")
-		stop()
-	}
-	f.release = "synod-99.0.0"
-	f.createShipped(strings.ReplaceAll(own, `"carol"`, `"mallory"`))
-	f.refuses("--as alice", "ledger: .*mallory")
-	f.createShipped(own + "// later")
-	f.run(0, "member activate --as alice", "settings for Entra.*\nwarning: the constitution .* NOT compared")
-	f.release = serve.Version
-	f.excusesOnly(own, `the ledger's token issuers .* NOT compared.* SHA-256 \w{64}, https://login.example/our-tenant/v2.0, https://sts.example/our-tenant/\.`)
+	f.createShipped(constitution(genesis.Entra{Authority: "https://login.example", IssuerV1: "https://sts.example", Roots: f.text("host_cert.pem")}))
+	f.refusesBothWays("alice", "(?s)constitution: the service was founded with.*settings for Entra")
 }
 
-func TestFoundCharterExcusesOnlyALaterReleasesConstitution(t *testing.T) {
+func TestNodeOfALaterReleaseExcusesNoConstitution(t *testing.T) {
 	f := newFounders(t)
-	later := constitutions.Managed("// a later release has more")
 	f.requestShipped("")
-	for _, release := range []string{serve.Version, serve.Version + "+patched", "synod-0.3.0", "ccf-99.0.0"} {
-		f.release = release
-		stop := f.createShipped(later)
-		f.refuses("--as alice", "constitution: the service was founded with")
-		stop()
-	}
 	f.release = "synod-99.0.0"
-	f.excusesOnly(later, `the constitution \(SHA-256 \w{64}\) .* NOT compared, because the node is of synod-99.0.0`)
-
-	f.requestShipped(fmt.Sprintf(`"constitution": %q,`, constitutions.Managed()))
-	f.createShipped(later)
-	f.refuses("--as alice", "constitution: the service was founded with") // no release changes the founders' own text
+	f.createShipped(constitutions.Managed("// a later release has more"))
+	f.refusesBothWays("alice", "(?s)constitution: the service was founded with.*the server's release")
 }
 
 func TestStaleCharterYieldsOnlyToAnotherNetwork(t *testing.T) {
@@ -129,37 +85,24 @@ func TestStaleCharterYieldsOnlyToAnotherNetwork(t *testing.T) {
 }
 
 func TestFirstActivationAfterTheOthersHaveRecovered(t *testing.T) {
-	for name, c := range map[string]struct{ constitution, action, refusal string }{
-		"honest":                {"default.js", "set_user", ""},
-		"founded otherwise":     {"other.js", "set_user", "says:(?s:.*)constitution: the service was founded with"},
-		"with a further member": {"default.js", "set_member", `members: member \w+ is not in the charter`},
-	} {
-		t.Run(name, func(t *testing.T) {
-			f := newFounders(t)
-			f.put("charter.json", strings.Replace(f.text("charter.json"), `"recovery_threshold": 2`, `"recovery_threshold": 1`, 1))
-			stop := f.node("lost", strings.NewReplacer(`": 2`, `": 1`, "default.js", c.constitution).Replace(meantStart), f.machine('a'))
-			f.run(0, "member activate --as alice", "")
-			f.decide("set_constitution", fmt.Sprintf(`{"constitution": %q}`, constitutions.Default()))
-			f.decide("transition_service_to_open", fmt.Sprintf(`{"next_service_identity": %q}`, f.text("lost/cert.pem")))
-			f.decide(c.action, fmt.Sprintf(`{"cert": %q}`, f.text("host_cert.pem")))
-			f.run(0, "attest policy "+f.env["SYNOD_URL"]+" --out policy.json", "")
-			stop()
+	f := newFounders(t)
+	f.put("charter.json", strings.Replace(f.text("charter.json"), `"recovery_threshold": 2`, `"recovery_threshold": 1`, 1))
+	stop := f.node("lost", strings.Replace(meantStart, `": 2`, `": 1`, 1), f.machine('a'))
+	f.run(0, "member activate --as alice", "")
+	f.decide("transition_service_to_open", fmt.Sprintf(`{"next_service_identity": %q}`, f.text("lost/cert.pem")))
+	f.run(0, "attest policy "+f.env["SYNOD_URL"]+" --out policy.json", "")
+	stop()
 
-			f.recover("recovered", "lost/ledger", f.machine('a'))
-			f.saveAs("bank", f.env["SYNOD_URL"], f.text("lost/cert.pem"))
-			f.refuses("--as bob", "the service has been recovered") // the host gets this far alone
-			const alice = " --as alice --previous-identity lost/cert.pem --policy policy.json"
-			f.run(0, "recovery open"+alice, "")
-			f.run(0, "recovery share submit"+alice, "")
-			f.await("recovery status", "the service is open")
-			f.refuses("--as bob --charter charter.json", "does not show how it was founded")
-			if c.refusal != "" {
-				f.refuses("--as bob", c.refusal)
-				return
-			}
-			f.run(0, "member activate --as bob", "warning: .* the recovery is NOT checked.*\nwarning: .* users: .*\nnot compared")
-		})
-	}
+	f.recover("recovered", "lost/ledger", f.machine('a'))
+	f.saveAs("bank", f.env["SYNOD_URL"], f.text("lost/cert.pem"))
+	f.refusesBothWays("bob", "the service has been recovered") // the host gets this far alone
+	const alice = " --as alice --previous-identity lost/cert.pem --policy policy.json"
+	f.run(0, "recovery open"+alice, "")
+	f.run(0, "recovery share submit"+alice, "")
+	f.await("recovery status", "the service is open")
+	f.refusesBothWays("bob", "does not show that it was founded as the charter says")
+	accept := f.refuses("--as bob", `--accept-changes \w+`)[0]
+	f.run(0, "member activate --as bob "+accept, "you have accepted the differences")
 }
 
 func TestActivationBeginsTheMembersRecord(t *testing.T) {
