@@ -17,7 +17,6 @@ import (
 	"synod/internal/lab/testkit"
 	"synod/internal/managed/model"
 	"synod/internal/managed/provision/release"
-	"synod/internal/member/upgrades"
 )
 
 // operatorMember returns the keys of the server's operator member.
@@ -47,15 +46,6 @@ func (w *world) runAs(n model.Network, m member, args ...string) string {
 		w.t.Fatalf("%s: exit code %d: %s", args, code, out)
 	}
 	return out
-}
-
-// wantStep checks whether synod status names an upgrade step.
-func (w *world) wantStep(n model.Network, m member, step upgrades.ID, want bool) {
-	w.t.Helper()
-	out := w.runAs(n, m, "status", "--json")
-	if strings.Contains(out, `"id": "`+string(step)+`"`) != want || strings.Contains(out, "upgrade steps") {
-		w.t.Errorf("want all checks made, and the step %s: %t; got %s", step, want, out)
-	}
 }
 
 // awaitNotice waits until a network has a condition whose message contains a text, and which leaves it
@@ -88,10 +78,7 @@ func (w *world) hideOperator(n model.Network, m member) {
 	w.awaitNotice(n.ID, model.ConditionOperatorInApplications, "synod member hide-operator")
 	operator.must("GET", "/app/account/alice", "")
 	w.runAs(n, m, "member", "activate")
-	w.wantStep(n, m, upgrades.Operator, true)
 	w.runAs(n, m, "member", "hide-operator")
-	w.wantStep(n, m, upgrades.Operator, false)
-	w.wantStep(n, m, upgrades.Rules, true)
 	operator.isRefused("GET", "/app/account/alice", "")
 	w.awaitNotice(n.ID, model.ConditionOperatorInApplications, "")
 }

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
-	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -299,11 +298,7 @@ code 3: the backup is damaged, or is another service's.`,
 		if err := keys.compare(&result.BackupSigner); err != nil {
 			return err
 		}
-		switch {
-		case result.ServiceKey == "": // a server up to 0.3.0 says "verified" without a key
-			result.Message = strings.Replace(result.Message, " verified ", " consistent ", 1) +
-				". It is not known whose they are: check that with synod backup verify --service-cert"
-		case keys.source != "":
+		if keys.source != "" {
 			result.Message += fmt.Sprintf(". The key %s in %s has signed them", result.ServiceKey, keys.source)
 		}
 		printWarnings(env, result.Warnings)

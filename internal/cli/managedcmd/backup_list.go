@@ -87,8 +87,8 @@ func printHidden(p *command.Printer, backups []model.BackupRecord) error {
 // hiddenWait bounds the time that a list spends on looking for hidden backups.
 const hiddenWait = 5 * time.Second
 
-// mentionHidden tells of backups that a list does not show. It ignores errors: an earlier server does not
-// know the request, and the credentials may not allow it.
+// mentionHidden tells of backups that a list does not show. It ignores errors: the credentials may not
+// allow the request.
 func mentionHidden(ctx context.Context, c *cobra.Command, cl *armclient.Client, address string) {
 	ctx, cancel := context.WithTimeout(ctx, hiddenWait)
 	defer cancel()

@@ -34,6 +34,7 @@ func (n *control) connect(use tokenUse) (*armclient.Client, error) {
 	if err != nil {
 		return nil, err
 	}
+	cfg.BeforeChange = func(ctx context.Context, cl *armclient.Client) error { return refuseOldServer(ctx, cl, use) }
 	return armclient.Dial(cfg)
 }
 

@@ -14,6 +14,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"synod/internal/base/hint"
+	"synod/internal/base/oldest"
 	"synod/internal/cli/command"
 	"synod/internal/managed/api"
 	"synod/internal/managed/armclient"
@@ -109,7 +110,7 @@ func readOffer(ctx context.Context, cl *armclient.Client) (offer api.Login, err 
 	_, err = cl.Do(ctx, armclient.Call{Method: http.MethodGet, Path: "/metadata/login"}, &offer)
 	refused, ok := errors.AsType[*armclient.Error](err)
 	if ok && refused.Status/100 == 4 {
-		return offer, hint.Add(err, "synod login needs a server with an issuer, and a release after 0.5.0. Otherwise, put a token into SYNOD_TOKEN")
+		return offer, hint.Add(err, "synod login needs a server of release "+oldest.Release+" or newer with an issuer. Otherwise, put a token into SYNOD_TOKEN")
 	}
 	if err != nil {
 		return offer, err

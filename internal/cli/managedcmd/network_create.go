@@ -98,9 +98,6 @@ activate finds it, and refuses a service that the server has founded otherwise.
 		if err := founder.create(ctx, cl, path, body, body, *noWait, &made); err != nil {
 			return err
 		}
-		if err := cmp.Or(checkKind(body, made), checkCurve(body, made), checkChoice(body, made)); err != nil {
-			return err
-		}
 		if founder.saved != nil {
 			cmd.PrintErrf("charter: %s (synod member activate finds it; founders on other machines pass a copy with --charter)\n", founder.saved.File())
 		}

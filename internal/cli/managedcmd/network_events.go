@@ -49,7 +49,7 @@ nodes with time and reason, the repair, and when writes worked again.`,
 		if err := armclient.List(ctx, cl, path+"/incidents", func(i model.Incident) error {
 			events = append(events, incidentEvent(i))
 			return nil
-		}); err != nil && !missing(err) { // servers of release 0.1.0 keep none
+		}); err != nil {
 			return err
 		}
 		slices.SortStableFunc(events, func(a, b event) int { return a.StartTime.Compare(b.StartTime) })

@@ -86,7 +86,7 @@ or your flags name. That needs no managed service.`,
 }
 
 // stepsToFinish names the commands that follow the link. The server may tell the network's address, but not whom to
-// trust there: the trust file must come from a member. A server of release 0.5.0 tells neither name nor address.
+// trust there: the trust file must come from a member.
 func stepsToFinish(made portal.KeyCode, as string) string {
 	wanted := "the network's trust file, trust.json"
 	if made.AppURI == "" {
@@ -124,10 +124,6 @@ func (n *control) signInWithKey(ctx context.Context, name, invitation string) (k
 		_, err := cl.Do(ctx, armclient.Call{Method: http.MethodPost, Path: "/portal/v1/key-codes", In: map[string]any{"member": proof, "invitation": invitation}}, &made)
 		return err
 	})
-	refused, ok := errors.AsType[*armclient.Error](err)
-	if ok && refused.Status == http.StatusNotFound && refused.Code != azure.CodeInvitationNotFound {
-		err = hint.Add(err, "a server of release 0.3.0 or earlier takes keys only in the browser")
-	}
 	return keys, made, err
 }
 

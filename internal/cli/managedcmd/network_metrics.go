@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"math"
 	"net/http"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -90,12 +89,7 @@ func availabilityRow(r model.MetricRange) []string {
 	row := metricRow("available", r.Network.Available, share)
 	const mean = 2
 	switch a := r.Availability; {
-	case a == nil: // servers up to release 0.3.0 do not count the time without measurements
-		first := slices.IndexFunc(r.Network.Available, func(v float64) bool { return !math.IsNaN(v) })
-		if first >= 0 && slices.ContainsFunc(r.Network.Available[first:len(r.Network.Available)-1], math.IsNaN) {
-			row[mean] = "unknown"
-		}
-	case math.IsNaN(a.Share()):
+	case a == nil, math.IsNaN(a.Share()):
 		row[mean] = "-"
 	case a.UnknownSeconds > 0:
 		row[mean] = share(a.Share()) + " or more"

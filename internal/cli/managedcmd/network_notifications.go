@@ -55,7 +55,7 @@ func (s *subscriber) call(c *cobra.Command, network string, call armclient.Call,
 		return err
 	})
 	if missing(err) {
-		return hint.Add(err, "synod network notifications list shows your subscriptions. The server needs its portal, and a release after 0.3.0")
+		return hint.Add(err, "synod network notifications list shows your subscriptions. The server needs its portal")
 	}
 	return err
 }

@@ -134,8 +134,8 @@ func printConditions(p *command.Printer, conditions []model.Condition) {
 	}
 }
 
-// severityOf is how severe a condition is, as the server reports it. Servers of release
-// 0.1.0 do not.
+// severityOf is how severe a condition is, as the server reports it. A condition without a severity is rated here,
+// so that it never passes for healthy.
 func severityOf(c model.Condition) string {
 	if c.Severity == "" {
 		c.Rate("")

@@ -53,9 +53,6 @@ come first.
 		if err := n.write(ctx, cl, armclient.Call{Method: http.MethodPatch, Path: path, In: patchOf(body)}, *noWait, &net); err != nil {
 			return err
 		}
-		if err := checkChoice(body, net); err != nil {
-			return err
-		}
 		return p.Line(net, "%s: %s", net.Name, net.Properties.state())
 	}
 	return c

@@ -42,16 +42,19 @@ type Config struct {
 
 	// CurrentToken, if set, returns the token for each request that has no other.
 	CurrentToken func(context.Context) (string, error)
+	// BeforeChange, if set, is called before each request that may change something, until it has returned nil.
+	BeforeChange func(context.Context, *Client) error
 	// Warn, if set, gets the server's first warning, such as that the token ends soon.
 	Warn func(text string)
 }
 
 // Client calls one management API. Several goroutines may use it.
 type Client struct {
-	base   *url.URL
-	cfg    Config
-	http   *http.Client
-	warned sync.Once
+	base      *url.URL
+	cfg       Config
+	http      *http.Client
+	warned    sync.Once
+	mayChange atomic.Bool // BeforeChange has returned nil
 }
 
 // Dial returns a client. It sends no request.
@@ -176,6 +179,10 @@ func (c *Client) Do(ctx context.Context, call Call, out any) (*Response, error) 
 		}
 		body = bytes.NewReader(b)
 	}
+	err = c.checkChange(ctx, call)
+	if err != nil {
+		return nil, err
+	}
 	req, err := http.NewRequestWithContext(ctx, call.Method, target, body)
 	if err != nil {
 		return nil, err
@@ -240,6 +247,15 @@ func (c *Client) Do(ctx context.Context, call Call, out any) (*Response, error) 
 		}
 	}
 	return a, nil
+}
+
+func (c *Client) checkChange(ctx context.Context, call Call) error {
+	if c.cfg.BeforeChange == nil || call.Method == http.MethodGet || c.mayChange.Load() {
+		return nil
+	}
+	err := c.cfg.BeforeChange(ctx, c)
+	c.mayChange.Store(err == nil)
+	return err
 }
 
 func (c *Client) tokenFor(ctx context.Context, call Call) (string, error) {

@@ -20,6 +20,9 @@ func (s *Server) startAction(c *call, n model.Network, kind string, input any) e
 	if n.Desired.Deleted {
 		return errorf(http.StatusConflict, model.CodeOperationNotAllowed, "", "The network %q is being deleted.", n.ID.Name)
 	}
+	if err := n.CheckOldNodes(kind); err != nil {
+		return err
+	}
 	op := model.Operation{Network: n.ID, Kind: kind, Input: b, RequestedBy: c.principal.Name, RequestID: c.requestID}
 	if err := s.Store.StartOperation(c.r.Context(), &op); err != nil {
 		return err
@@ -58,6 +61,9 @@ func (s *Server) recoverableNetwork(c *call) (model.Network, error) {
 
 // startWith stores the desired state of a network, starts its operation, and responds with 202.
 func (s *Server) startWith(c *call, n model.Network, cond model.Precondition, kind string, input any) error {
+	if err := n.CheckOldNodes(kind); err != nil {
+		return err
+	}
 	stored, op, err := s.putWith(c, n, cond, kind, input)
 	if err != nil {
 		return err

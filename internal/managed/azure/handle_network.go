@@ -226,6 +226,11 @@ func (s *Server) tryWriteNetwork(c *call, n model.Network, in api.NetworkRequest
 	case reflect.DeepEqual(before.WithPoliciesOf(n.Desired), n.Desired):
 		op = nil
 	}
+	if op != nil {
+		if err := n.CheckOldNodes(op.Kind); err != nil {
+			return nil, err
+		}
+	}
 	if exists && put {
 		running, err := s.Store.RunningOperation(c.r.Context(), n.ID)
 		if err != nil {

@@ -140,7 +140,7 @@ func (s *Server) restoreFrom(c *call, g model.Group, in api.RestoreRequest, from
 	case n.Desired.Deleted:
 		err = errorf(http.StatusConflict, model.CodeOperationNotAllowed, "", "The network %q is being deleted.", n.ID.Name)
 	case n.EverServed():
-		input.InPlace, err = true, s.allowInPlace(c, n, in)
+		input.InPlace, err = true, cmp.Or(s.allowInPlace(c, n, in), n.CheckOldNodes(model.KindRestore))
 	}
 	if err == nil && !input.InPlace {
 		err = s.prepareRestored(c, &n, g, in, from, o)
@@ -208,9 +208,10 @@ func (s *Server) prepareRestored(c *call, n *model.Network, g model.Group, in ap
 		// The address of the source's backup store may have keys, which are not for the copy.
 		n.Desired = o.record.Desired
 		n.Desired.Backup = model.BackupPolicy{}
-		if name := n.Desired.Release; name != "" && s.CheckRelease != nil && s.CheckRelease(name, n.Desired.Kind) != nil {
-			n.Desired.Release = ""
-		}
+	}
+	// The earlier choice may be gone or too old by now, and a restore cannot name another release.
+	if name := n.Desired.Release; name != "" && s.CheckRelease != nil && s.CheckRelease(name, n.Desired.Kind) != nil {
+		n.Desired.Release = ""
 	}
 	o.passKind(&n.Desired)
 	n.Desired.AfterReboot = o.afterReboot()

@@ -14,9 +14,8 @@ import (
 	"synod/internal/store/ledger"
 )
 
-// There are two ways to learn of a node's ledger files: its list, and one request for each file, which is a walk. A node
-// of release 0.5.0 or earlier has no pages in its list. It opens every file of the ledger for it, and with very many files,
-// the list takes too long or is too large. So a few new files are found by a walk, and so are those of a node whose list fails.
+// There are two ways to learn of a node's ledger files: its list, and one request for each file, which is a walk.
+// A few new files are found by a walk. So are the files of a node whose list fails.
 
 const (
 	// nodeListMax bounds one response with a list of ledger files, in bytes; about 500,000 files.

@@ -17,7 +17,7 @@ const prefixPath = "/node/ledger_chunk/committed_prefix/"
 
 // WithPrefix returns a source like Polled that also has the committed prefix: the committed entries of the ledger
 // file that the nodes are still writing. It has the name of that file, ledger_<start>, and grows from one
-// list to the next. Nodes of earlier releases provide none.
+// list to the next.
 func (s *Nodes) WithPrefix() Source { return prefixed{s} }
 
 type prefixed struct{ *Nodes }

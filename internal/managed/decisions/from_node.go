@@ -18,7 +18,7 @@ import (
 const pageTime = 2 * time.Second
 
 // Refresh is Update, but takes the transactions from a node's list of governance. That costs nothing for the transactions of
-// applications. It reads the files only if that fails: the network may be stopped, or its nodes may be of release 0.5.0.
+// applications. It reads the files only if that fails: the network may be stopped.
 // node may be nil.
 func (s *Store) Refresh(ctx context.Context, key, service string, node *client.Client, files func() (backup.Source, error)) error {
 	if node != nil {

@@ -38,6 +38,7 @@ const (
 	// rows are gone, or the copy that still has them.
 	ConditionHistoryErased = "HistoryErased"
 	// ConditionStalled exists, and is True, while a step keeps failing. Its message has the last error.
+	// See also ReasonReleaseTooOld.
 	ConditionStalled = "Stalled"
 	// ConditionJobsFailing exists, and is True, while a job of the application fails.
 	ConditionJobsFailing = "JobsFailing"
@@ -92,9 +93,6 @@ const (
 
 // ReasonKeepers is the reason of ConditionProgressing while a recovery waits for keepers, and no person is needed.
 const ReasonKeepers = "Keepers"
-
-// ReasonStateTooLarge is the reason of ConditionProgressing while an upgrade waits for users to make room for the state.
-const ReasonStateTooLarge = "StateTooLarge"
 
 // Reasons of ConditionDisksKept.
 const (

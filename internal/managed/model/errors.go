@@ -33,7 +33,6 @@ const (
 	CodeNotImplemented             = "NotImplemented"
 	CodeOperationFailed            = "OperationFailed"
 	CodeOperationTimedOut          = "OperationTimedOut"
-	CodeReadersNotSupported        = "ReadersNotSupported"
 	CodeRecoverySharesMissing      = "RecoverySharesMissing"
 	CodeRehearsalFailed            = "RehearsalFailed"
 	CodeReleaseNotApproved         = "ReleaseNotApproved"

@@ -103,7 +103,7 @@ type MetricRange struct {
 	Network Measurements       `json:"network"`
 	Nodes   []NodeMeasurements `json:"nodes,omitempty"`
 	Events  []MetricEvent      `json:"events"`
-	// Availability sums up the period. Servers up to release 0.3.0 do not send it.
+	// Availability sums up the period.
 	Availability *Availability `json:"availability,omitempty"`
 }
 

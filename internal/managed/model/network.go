@@ -242,6 +242,9 @@ type Status struct {
 	Nodes      []NodeStatus `json:"nodes,omitempty"`
 	Conditions []Condition  `json:"conditions,omitempty"`
 	Release    string       `json:"release,omitempty"`
+	// OldReleases has the releases whose nodes have reported a version that is too old. An image does not tell its
+	// version, so without this record a recovery would start the same release again.
+	OldReleases []string `json:"oldReleases,omitempty"`
 	// Reboot is nil unless the service is open and its nodes have told.
 	Reboot *Reboot `json:"reboot,omitempty"`
 	// Waiting is nil unless a recovery waits for members or their keepers.

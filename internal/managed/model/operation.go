@@ -128,8 +128,8 @@ const StepWaitForMembers = "WaitForMembers"
 // OnlyReads reports whether op changes neither the nodes nor the desired state of its network.
 func (op Operation) OnlyReads() bool { return op.Kind == KindBackup || op.Kind == KindRehearse }
 
-// RunsBeside reports whether op may start while other runs. Members can take days to vote, and users to make room
-// for the state. The network needs its backups meanwhile.
+// RunsBeside reports whether op may start while other runs. Members can take days to vote, and the network
+// needs its backups meanwhile.
 func (op Operation) RunsBeside(other Operation) bool {
 	if !op.OnlyReads() || other.OnlyReads() || len(other.Steps) == 0 {
 		return false
@@ -142,7 +142,7 @@ func (op Operation) RunsBeside(other Operation) bool {
 // has no time limit.
 func WaitsForOthers(step string) bool {
 	switch step {
-	case StepWaitForMembers, StepWaitForKeepers, stepWaitForRoom, StepWaitPrefix + ReasonDisksFound, StepWaitPrefix + ReasonStatusLost:
+	case StepWaitForMembers, StepWaitForKeepers, StepWaitPrefix + ReasonReleaseTooOld, StepWaitPrefix + ReasonDisksFound, StepWaitPrefix + ReasonStatusLost:
 		return true
 	}
 	return false
@@ -152,7 +152,6 @@ func WaitsForOthers(step string) bool {
 const (
 	StepWaitPrefix     = "Wait: "
 	StepWaitForKeepers = StepWaitPrefix + ReasonKeepers
-	stepWaitForRoom    = StepWaitPrefix + ReasonStateTooLarge
 )
 
 // BackupInput is the Input of KindBackup.

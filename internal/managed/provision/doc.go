@@ -19,6 +19,7 @@
 //     returns under its old identity.
 //   - If a network cannot be created, only the nodes' logs and a Failed record remain, and disks that may have data.
 //   - A step that fails holds back only the steps that need it, and the status names its error.
+//   - No node of a release that is known to be too old is started. Those that run are only stopped if a user asks.
 //   - A canceled operation always ends, whatever the state of the network.
 //   - A create succeeds only after the network's endpoint has responded with the certificate
 //     that the identity service returns.
@@ -29,5 +30,5 @@
 // Several goroutines may use a Manager.
 //
 // Reading order: manager.go, worker.go, observe.go, execute.go, report.go, confirm.go, stall.go, disks.go; operation.go, handle.go, cancel.go,
-// incident.go, jobs.go; genesis.go (a new service); recover.go, restore.go, share.go, owners.go, vouch.go, reboot.go (disaster recovery).
+// incident.go, jobs.go; old_release.go; genesis.go (a new service); recover.go, restore.go, share.go, owners.go, vouch.go, reboot.go (disaster recovery).
 package provision

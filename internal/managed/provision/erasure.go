@@ -10,7 +10,6 @@ import (
 	"synod/internal/managed/provision/backupjob"
 	"synod/internal/managed/provision/driver"
 	"synod/internal/managed/provision/plan"
-	appneeds "synod/internal/script/needs"
 )
 
 // observeErasure removes the saved ledger files that the nodes have pruned, and looks for disks that nobody prunes.
@@ -30,34 +29,6 @@ func (w *worker) observeErasure(ctx context.Context, o *plan.Observed) error {
 	reason, _, err := w.m.o.Driver.KeptDisks(ctx, w.name, true)
 	o.HasOldDisks = reason != "" || o.SetAside
 	return err
-}
-
-// recordRetention keeps the observed retention in the status, and judges the wanted release by it.
-func (w *worker) recordRetention(o *plan.Observed) {
-	w.net.Status.Retention = o.Retention
-	o.TargetTooOld = ""
-	err := CheckReleaseForPruned(o.Target, o.Retention.OrZero().Horizon)
-	if err != nil {
-		o.TargetTooOld = err.Error()
-	}
-}
-
-// CheckReleaseForPruned returns an error if the name of a release says that its nodes cannot read a pruned ledger.
-func CheckReleaseForPruned(release string, pruned uint64) error {
-	if pruned == 0 || !appneeds.LackingAny(release) {
-		return nil
-	}
-	return fmt.Errorf("release %s is too old: by the members' vote for retention, the ledger lacks the transactions up to %d, "+
-		"and nodes before 0.6.0 cannot use such a ledger. Choose a later release", release, pruned)
-}
-
-// checkBackupRelease returns an error if the nodes that would restore a backup cannot read it.
-func (w *worker) checkBackupRelease(s backupjob.Stage) error {
-	err := CheckReleaseForPruned(w.targetRelease(), s.Pruned)
-	if err != nil {
-		return &model.Error{Code: model.CodeOperationNotAllowed, Message: err.Error()}
-	}
-	return nil
 }
 
 // tellIfHorizonMovesBack records model.StepHorizonBack. It comes before the restore replaces anything, so the user can still cancel.

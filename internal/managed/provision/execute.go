@@ -219,7 +219,7 @@ func (w *worker) removeNode(ctx context.Context, s plan.Step) error {
 // stopNodes stops all nodes: followers first, the primary last, so that their ledgers differ as
 // little as possible. It takes a snapshot before, so that the network resumes faster.
 func (w *worker) stopNodes(ctx context.Context) error {
-	if c, err := w.dialPrimary(); err == nil && w.seen.Service.Status == tables.ServiceOpen {
+	if c, err := w.dialPrimary(); err == nil && w.seen.Service.Status == tables.ServiceOpen && !w.seen.HasOldNodes() {
 		acting, cancel := context.WithTimeout(ctx, actTimeout)
 		if err := w.m.o.Operator.Act(acting, c, client.Action{Name: "trigger_snapshot"}); err != nil {
 			w.logError(ctx, "failed to take snapshot before pause", err)

@@ -23,10 +23,10 @@ type recordedEndpoint struct {
 func (e *recordedEndpoint) Open(context.Context, string, string, func()) (endpoint.Endpoint, error) {
 	return e, nil
 }
-func (e *recordedEndpoint) Address() string                     { return "net.example:443" }
-func (e *recordedEndpoint) NamedAddress() string                { return "" }
-func (e *recordedEndpoint) Route(addresses ...string)           { e.routes = addresses }
-func (e *recordedEndpoint) Leave(context.Context, string, bool) {}
+func (e *recordedEndpoint) Address() string               { return "net.example:443" }
+func (e *recordedEndpoint) NamedAddress() string          { return "" }
+func (e *recordedEndpoint) Route(addresses ...string)     { e.routes = addresses }
+func (e *recordedEndpoint) Leave(context.Context, string) {}
 
 // After its removal, a node can neither commit nor forward writes.
 func TestClientsLeaveBeforeTheirNodeDoes(t *testing.T) {

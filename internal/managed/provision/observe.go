@@ -1,7 +1,6 @@
 package provision
 
 import (
-	"cmp"
 	"context"
 	"time"
 
@@ -25,6 +24,8 @@ func (w *worker) observe(ctx context.Context) error {
 	if rel, ok := w.release(o.Target); ok {
 		o.TargetKnown, o.TargetCode = true, rel.Code()
 	}
+	o.TargetTooOld = w.refuseTarget(o.Target)
+	o.LeavesOldRelease = w.net.Status.Release != "" && w.isTooOld(w.net.Status.Release)
 	o.Lifetimes = w.m.o.Lifetimes
 	o.WatchMembers = w.net.Desired.Kind == model.KindLedger
 	startedEmpty := w.net.Status.RestoredBy == "" && w.net.Desired.RestoreFrom == nil && !w.net.Desired.Deleted
@@ -33,7 +34,6 @@ func (w *worker) observe(ctx context.Context) error {
 	}
 	o.OpenRefused, o.SetAside, o.NotJoined = w.openRefused, w.net.Status.SetAside, w.notJoined
 	o.Retention, o.Erases = w.net.Status.Retention, erasure.SubjectOf(w.net.Desired.Kind == model.KindLedger)
-	w.recordRetention(o)
 	o.HasOldDisks = true // until the driver has told
 	if w.m.o.LogExport != nil {
 		o.ExportsLogs, o.LogsError = true, w.m.o.LogExport(w.id.Name)
@@ -45,8 +45,8 @@ func (w *worker) observe(ctx context.Context) error {
 	if w.op != nil && w.op.Kind == model.KindRecover {
 		o.Recovering = w.op.StartedAt
 	}
-	if rel, ok := w.release(w.net.Status.Release); ok {
-		o.Runs, o.RunsCode = w.net.Status.Release, rel.Code()
+	if _, ok := w.release(w.net.Status.Release); ok {
+		o.Runs = w.net.Status.Release
 	}
 	if o.Restoring = w.restoring(); o.Restoring {
 		s, ok := w.m.backups.Staged(w.id)
@@ -64,6 +64,7 @@ func (w *worker) observe(ctx context.Context) error {
 	for _, n := range nodes {
 		o.Nodes = append(o.Nodes, plan.NodeView{Node: n, Found: w.isFound(n)})
 	}
+	w.markOldNodes(o)
 	if o.HasFoundDisks() {
 		return nil // until a person has decided, this server does not act on their service, even if it runs
 	}
@@ -74,9 +75,18 @@ func (w *worker) observe(ctx context.Context) error {
 	}
 	c := w.watcher.Observe(ctx, known, o)
 	w.routing.Update(ctx, o) // first, because clients may be waiting
+	err = w.observeVersions(ctx, o)
+	if err != nil {
+		return err
+	}
 	err = w.observeDisks(ctx, o)
 	if err != nil {
 		return err
+	}
+	if o.HasOldNodes() {
+		w.stopJobs()
+		w.watcher.ReadCertificates(ctx, o) // nobody renews them, so users must see when they end
+		return ctx.Err()
 	}
 	o.MayBeCopy = w.mayBeCopy()
 	w.watcher.ReadMetrics(ctx, o)
@@ -95,7 +105,7 @@ func (w *worker) observe(ctx context.Context) error {
 		}
 		w.watcher.ReadCertificates(ctx, o)
 		w.watcher.ReadHistory(ctx, o)
-		w.recordRetention(o)
+		w.net.Status.Retention = o.Retention
 		w.recordShare(ctx, c)
 		if err := w.watcher.ReadMembers(ctx, c, o); err != nil {
 			return err
@@ -123,19 +133,23 @@ func (w *worker) observeHeadroom(ctx context.Context, o *plan.Observed) {
 	if err := w.watcher.ReadHeadroom(ctx, w.m.o.Driver, o); err != nil {
 		w.logError(ctx, "failed to count the memory of all nodes", err)
 	}
-	w.tooLargeFor = o.JudgeStateSize(w.tooLargeFor)
 }
 
-// release returns what the network's nodes run with a release.
+// release returns what the network's nodes run with a release. It reports false for a release that is too old.
 func (w *worker) release(name string) (release.Release, bool) {
+	if w.isTooOld(name) {
+		return release.Release{}, false
+	}
 	return release.Find(w.m.o.Releases, name, w.net.Desired.Kind)
 }
 
 // targetRelease returns the release that the network's nodes should run: the desired one, else the
-// one that they run, else the server's own.
+// one that they run, else the server's own. It skips a release that is too old.
 func (w *worker) targetRelease() string {
-	if name := cmp.Or(w.net.Desired.Release, w.net.Status.Release); name != "" {
-		return name
+	for _, name := range []string{w.net.Desired.Release, w.net.Status.Release} {
+		if name != "" && !w.isTooOld(name) {
+			return name
+		}
 	}
 	if rel, ok := w.m.o.Releases.Get(""); ok {
 		return rel.Name

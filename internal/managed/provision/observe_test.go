@@ -26,14 +26,3 @@ func TestStepsSayOnceWhyANodeDoesNotRespond(t *testing.T) {
 		t.Errorf("the driver was asked %d times, want once: each time is an event", drv.explained)
 	}
 }
-
-func TestOnlyANewUpgradeMeasuresTheStateAgain(t *testing.T) {
-	w := newIdle(t, nil).alone(wanted(), &model.Operation{Kind: model.KindUpgrade})
-	for _, want := range []string{"", "next"} { // the second round finds the same operation
-		w.tooLargeFor = "next"
-		err := w.readDesired(t.Context())
-		if err != nil || w.tooLargeFor != want {
-			t.Errorf("got %q and %v, want %q", w.tooLargeFor, err, want)
-		}
-	}
-}

@@ -87,7 +87,7 @@ func (w *worker) completeOperation(ctx context.Context) error {
 	}
 	s := &w.net.Status
 	s.ProvisioningState = model.StateSucceeded
-	if w.seen.TargetKnown && w.net.Desired.RunningState != model.RunningPaused {
+	if w.seen.TargetKnown && !w.seen.LeavesOldRelease && w.net.Desired.RunningState != model.RunningPaused {
 		s.Release = w.seen.Target
 	}
 	w.keepPolicy = false

@@ -107,7 +107,9 @@ func (w *worker) keepDropped(ctx context.Context, primary *client.Client) error 
 // chooseSealed makes spec a resume, if there are sealed secrets that no node has refused yet.
 func (w *worker) chooseSealed(spec *driver.NodeSpec, disk driver.Disk, attempts []int) {
 	i := slices.IndexFunc(disk.Sealed, func(ordinal int) bool {
-		return !slices.Contains(w.resume.refused, ordinal) && !slices.Contains(attempts, ordinal)
+		// Only the old code could open what an old node has sealed, and that code is never started.
+		isOld := slices.ContainsFunc(w.seen.Nodes, func(n plan.NodeView) bool { return n.Ordinal == ordinal && n.TooOld })
+		return !isOld && !slices.Contains(w.resume.refused, ordinal) && !slices.Contains(attempts, ordinal)
 	})
 	if i < 0 || w.resume.rolledBack {
 		return

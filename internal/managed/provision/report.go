@@ -1,6 +1,7 @@
 package provision
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"time"
@@ -31,9 +32,7 @@ func (w *worker) reportStatus(ctx context.Context, steps []plan.Step) {
 	} else {
 		s.Nodes = observe.MarkLost(o, s.Nodes)
 	}
-	if s.Release == "" && o.Service.Known {
-		s.Release = o.Target
-	}
+	w.recordRelease()
 	if w.m.o.IdentityURI != nil {
 		s.IdentityServiceURI = w.m.o.IdentityURI(w.id)
 	}
@@ -53,7 +52,7 @@ func (w *worker) reportStatus(ctx context.Context, steps []plan.Step) {
 		newest = release.Release{}
 	}
 	s.Conditions = plan.Conditions(s.Conditions, w.net.Desired, *o, steps, newest.Name)
-	s.Conditions = plan.WithStall(s.Conditions, w.failing.stall(), o.Now)
+	s.Conditions = plan.WithStall(s.Conditions, cmp.Or(o.OldNodesStall(), w.failing.stall()), o.Now)
 	w.reportReboot(steps)
 	w.logHost(ctx)
 	w.m.backups.Report(&w.net)

@@ -52,7 +52,7 @@ func (w *worker) fetchBackup(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	err = cmp.Or(w.net.Desired.CheckBackupKind(s.LedgerType), w.net.CheckBackupCurve(s.Service), w.checkBackupRelease(s))
+	err = cmp.Or(w.net.Desired.CheckBackupKind(s.LedgerType), w.net.CheckBackupCurve(s.Service))
 	if err != nil {
 		w.m.backups.DropStage(ctx, w.id)
 		return err

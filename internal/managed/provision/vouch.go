@@ -40,7 +40,7 @@ func (w *worker) ownCandidate() string {
 func (w *worker) mustVouch() bool {
 	o := w.seen
 	switch {
-	case o.Trust == nil || o.Trust.OldNodes || o.Trust.NoMembers: // nodes up to 0.3.0 cannot store it
+	case o.Trust == nil || o.Trust.NoMembers:
 		return false
 	case !plan.IsRecovering(o.Service.Status) && !o.LacksSuccession():
 		return false

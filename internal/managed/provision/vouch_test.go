@@ -26,7 +26,6 @@ func TestOperatorVouchesOnlyForItsOwnRecovery(t *testing.T) {
 		"another service's ledger":  {func(w *worker) { w.seen.Service.Recovers = other }, false},
 		"a copy under another name": {func(w *worker) { w.net.Status.Inherited = []string{keyOf(lost)} }, false},
 		"a sealed resume":           {func(w *worker) { w.seen.Service.Resumes = true }, false},
-		"nodes of 0.3.0":            {func(w *worker) { w.seen.Trust.OldNodes = true }, false},
 		"a copy that has opened": {func(w *worker) {
 			w.net.Status.Inherited = []string{keyOf(lost)}
 			w.seen.Service.Status, w.seen.Service.Recovers = tables.ServiceOpen, ""

@@ -93,8 +93,8 @@ type worker struct {
 	incidentUnsaved bool            // the store lacks changes of incident
 	followed        bool            // followIncident has had an observation of this process
 
-	sizesRecalled bool   // the watcher has got Options.Sizes
-	tooLargeFor   string // see plan.Observed.JudgeStateSize
+	sizesRecalled bool     // the watcher has got Options.Sizes
+	versionsRead  []string // releases whose nodes have reported a version that is not too old
 }
 
 func newWorker(m *Manager, id model.NetworkID) *worker {
@@ -179,9 +179,6 @@ func (w *worker) readDesired(ctx context.Context) error {
 	}
 	if w.op = op; w.op != nil && w.opID != w.op.ID {
 		w.opID, w.progress, w.restarts = w.op.ID, time.Now(), 0
-		if w.op.Kind == model.KindUpgrade {
-			w.tooLargeFor = "" // the user may have made room
-		}
 	}
 	if gone {
 		// The record of the network is removed last. Only the operation has to be ended.
@@ -360,7 +357,7 @@ func (w *worker) advance(ctx context.Context, read bool) time.Duration {
 // replacementStep returns the first step of a replacement that a user requested. It returns false
 // if the step is done, if the node has not started yet, or if it has ended: then it is replaced anyway.
 func (w *worker) replacementStep() (plan.Step, bool) {
-	if w.op == nil || w.op.Kind != model.KindReplace {
+	if w.op == nil || w.op.Kind != model.KindReplace || w.seen.HasOldNodes() {
 		return plan.Step{}, false
 	}
 	var in model.ReplaceInput
@@ -423,7 +420,7 @@ func (w *worker) backoff() time.Duration { return backoff.Pause(w.failures-1, ba
 // done. The message of the step, which is stored before the renewal, has the digest of the old
 // certificate. The step is done when the service has another one.
 func (w *worker) renewalStep() (plan.Step, bool) {
-	if w.op == nil || w.op.Kind != model.KindRenew || w.seen.Service.Primary == "" {
+	if w.op == nil || w.op.Kind != model.KindRenew || w.seen.Service.Primary == "" || w.seen.HasOldNodes() {
 		return plan.Step{}, false
 	}
 	const place = "in the place of "

@@ -3,9 +3,7 @@ package reminders
 import (
 	"context"
 	"crypto/x509"
-	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"time"
 
@@ -13,13 +11,9 @@ import (
 	"synod/internal/base/expiry"
 	"synod/internal/crypto/identity"
 	"synod/internal/crypto/trusted"
-	"synod/internal/govwire"
 	"synod/internal/managed/model"
 	"synod/internal/member/ending"
 )
-
-// listsEvery is the time between two reads of all users from a node that does not say which of them expire.
-const listsEvery = time.Hour
 
 // OfAuthority describes the certificate of the server's own CA.
 func OfAuthority(cert *x509.Certificate) Credential {
@@ -69,19 +63,14 @@ func OfToken(t model.AccessToken) Credential {
 	}
 }
 
-// Users reads the users of networks. The zero value is ready to use, by one goroutine.
-type Users struct {
-	listed map[string]time.Time // when all users were last read from an old node, by instance
-}
-
 // OfNetwork returns the credentials of a network. It leaves out what only nodes know if the network does not
 // respond: that has an alert of its own.
-func (u *Users) OfNetwork(ctx context.Context, n model.Network, polling []client.Option, now time.Time) (all []Credential) {
+func OfNetwork(ctx context.Context, n model.Network, polling []client.Option, now time.Time) (all []Credential) {
 	service, err := identity.ParseCertPEM([]byte(n.Status.ServiceCertificate))
 	if err != nil || n.Desired.Deleted {
 		return nil
 	}
-	warnings := u.ask(ctx, n, polling, now)
+	warnings := ask(ctx, n, polling, now)
 	if n.Desired.Kind == model.KindLedger {
 		warnings = append(warnings, ofFirstUsers(n.Desired, warnings, now)...)
 	}
@@ -99,7 +88,7 @@ func (u *Users) OfNetwork(ctx context.Context, n model.Network, polling []client
 }
 
 // ask returns no error, because the next search asks again.
-func (u *Users) ask(ctx context.Context, n model.Network, polling []client.Option, now time.Time) []ending.Warning {
+func ask(ctx context.Context, n model.Network, polling []client.Option, now time.Time) []ending.Warning {
 	// A node's own address, because the server may have no route to the one for clients.
 	i := slices.IndexFunc(n.Status.Nodes, func(s model.NodeStatus) bool { return s.Health == model.HealthOk && s.Address != "" })
 	if i < 0 || n.Status.RunningState == model.RunningPaused {
@@ -111,22 +100,8 @@ func (u *Users) ask(ctx context.Context, n model.Network, polling []client.Optio
 		return nil
 	}
 	defer c.Close()
-	warnings, err := ending.Read(ctx, c, now)
-	maps.DeleteFunc(u.listed, func(_ string, at time.Time) bool { return time.Since(at) > listsEvery })
-	_, recent := u.listed[n.Instance()]
-	if recent || !errors.Is(err, ending.ErrOldNode) {
-		return warnings
-	}
-	if u.listed == nil {
-		u.listed = map[string]time.Time{}
-	}
-	u.listed[n.Instance()] = time.Now()
-	users, _ := govwire.ReadUsers(ctx, c.Governance)
-	var certs []string
-	for _, user := range users {
-		certs = append(certs, user.Certificate)
-	}
-	return append(warnings, ofCertificates(certs, now)...)
+	warnings, _ := ending.Read(ctx, c, now)
+	return warnings
 }
 
 // ofFirstUsers is about the certificates with which a ledger was created. The ledger itself learns their dates only

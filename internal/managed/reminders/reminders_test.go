@@ -42,7 +42,7 @@ func TestEachEndIsAnnouncedOnce(t *testing.T) {
 			ledger.Status.ServiceCertificate = service(day, 3653)
 			ca = &x509.Certificate{NotBefore: on(day), NotAfter: on(3653)}
 		}
-		present := append(new(Users).OfNetwork(t.Context(), ledger, nil, on(day)),
+		present := append(OfNetwork(t.Context(), ledger, nil, on(day)),
 			OfAuthority(ca), OfUnrenewedAuthority(ca),
 			OfUnrenewedAuthority(&x509.Certificate{NotBefore: start, NotAfter: on(120)}),
 			OfClientAuthorities([]byte(service(0, 150)))[0],

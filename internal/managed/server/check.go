@@ -21,6 +21,7 @@ import (
 	"time"
 
 	"synod/internal/base/hint"
+	"synod/internal/base/oldest"
 	"synod/internal/base/textfile"
 	"synod/internal/image/vm"
 	"synod/internal/managed/model"
@@ -43,10 +44,9 @@ const (
 // Finding is the result of one check.
 type Finding struct {
 	Check  string `json:"check"`
-	Result string `json:"result"` // ok, warning or failed; todo for a step of an upgrade
+	Result string `json:"result"` // ok, warning or failed
 	What   string `json:"what"`
 	Hint   string `json:"hint,omitempty"`
-	Step   string `json:"step,omitempty"` // an upgrades.ID
 }
 
 func ok(format string, a ...any) Finding {
@@ -79,6 +79,7 @@ func (s *Server) Check(ctx context.Context) []Finding {
 		{"keys", s.checkKeys},
 		{"certificates", s.checkCertificates},
 		{"store", s.checkStore},
+		{"releases", s.checkReleases},
 		{"issuer", s.checkIssuer},
 		{"backup stores", s.checkBackups},
 		{"clock", s.checkClock},
@@ -228,6 +229,11 @@ func (s *Server) checkBinary(ctx context.Context) Finding {
 		return failed("pass the node binary with --node-binary; make build makes bin/synod-node", "%s --version: %v", path, err)
 	}
 	version, _, _ := strings.Cut(string(out), "\n")
+	_, number, _ := strings.Cut(version, ": ")
+	err = oldest.Check(path, number)
+	if err != nil {
+		return failed("pass the node binary of this release with --node-binary", "%v", err)
+	}
 	return ok("%s: %s", path, strings.TrimSpace(version))
 }
 
@@ -296,7 +302,7 @@ func (s *Server) checkStore(ctx context.Context) Finding {
 	if _, err := os.Stat(s.path("server.db")); errors.Is(err, fs.ErrNotExist) {
 		return ok("will be created at the first start")
 	}
-	store, _, err := model.InspectStore(ctx, s.path("server.db"))
+	store, err := model.InspectStore(ctx, s.path("server.db"))
 	if err != nil {
 		return failed("restore server.db and server.db.key from one backup", "%v", err)
 	}
@@ -310,6 +316,46 @@ func (s *Server) checkStore(ctx context.Context) Finding {
 		return failed("server.db was changed by another process: compare it with a backup", "%v", err)
 	}
 	return ok("%d networks; the audit log of %d entries is consistent", len(all), last)
+}
+
+// checkReleases finds the networks that are too old. The server starts with them, so they are no failure.
+func (s *Server) checkReleases(ctx context.Context) Finding {
+	if _, err := os.Stat(s.path("server.db")); errors.Is(err, fs.ErrNotExist) {
+		return ok("there are no networks yet")
+	}
+	old, err := s.oldNetworks(ctx)
+	if err != nil {
+		return warning("", "the releases of the networks cannot be read: %v", err)
+	}
+	if len(old) == 0 {
+		return ok("no network is known to run a release before %s", oldest.Release)
+	}
+	return warning(model.OldNodesAdvice, "these networks have a release before %s: %s. This server leaves their running nodes alone, and recovers stopped ones on present nodes",
+		oldest.Release, strings.Join(old, ", "))
+}
+
+// oldNetworks returns the names of the networks whose release is too old.
+func (s *Server) oldNetworks(ctx context.Context) (names []string, err error) {
+	store, err := model.InspectStore(ctx, s.path("server.db"))
+	if err != nil {
+		return nil, err
+	}
+	defer store.Close()
+	networks, err := store.Networks(ctx, model.Filter{})
+	if err != nil || len(networks) == 0 {
+		return nil, err
+	}
+	releases, err := OpenReleases(s.Data)
+	if err != nil {
+		return nil, err
+	}
+	releases.AskVersions(ctx)
+	for _, n := range networks {
+		if n.HasOldNodes() || release.IsTooOld(releases, n.Status.Release, n) {
+			names = append(names, n.ID.Name)
+		}
+	}
+	return names, nil
 }
 
 func (s *Server) checkIssuer(ctx context.Context) Finding {
@@ -373,7 +419,7 @@ func (s *Server) checkClock(ctx context.Context) Finding {
 	if _, err := os.Stat(s.path("server.db")); err != nil {
 		return ok("%s", now.UTC().Format(time.RFC3339))
 	}
-	store, _, err := model.InspectStore(ctx, s.path("server.db"))
+	store, err := model.InspectStore(ctx, s.path("server.db"))
 	if err != nil {
 		return failed("", "%v", err)
 	}

@@ -1,6 +1,7 @@
 package server
 
 import (
+	"bytes"
 	"encoding/pem"
 	"fmt"
 	"net/http"
@@ -8,6 +9,9 @@ import (
 	"os"
 	"strings"
 	"testing"
+
+	"synod/internal/lab/testkit"
+	"synod/internal/managed/model"
 )
 
 // An issuer whose metadata name another one signs no token that the server takes.
@@ -52,5 +56,30 @@ func TestDoctorAsksForTheConfigurationOfAUsedDirectoryWithoutACA(t *testing.T) {
 	}
 	if got := s.checkCertificates(t.Context()); got.Result != "warning" || !strings.Contains(got.Hint, "--config") {
 		t.Errorf("got %+v, want a warning that names --config", got)
+	}
+}
+
+func TestDoctorWarnsOfNetworksThatAreTooOld(t *testing.T) {
+	dir, _ := releasedData(t, "0.5.0")
+	s := &Server{Options: Options{Data: dir}}
+	got := s.checkReleases(t.Context())
+	if got.Result != "warning" || !strings.Contains(got.What, "bank") || got.Hint != model.OldNodesAdvice {
+		t.Errorf("got %+v, want a warning for the network bank", got)
+	}
+}
+
+// A doctor that migrated the store would take it away from the earlier server.
+func TestDoctorLeavesTheStoreToItsRelease(t *testing.T) {
+	dir, _ := releasedData(t, "0.4.0")
+	s := &Server{Options: Options{Data: dir}}
+	before := testkit.Must(os.ReadFile(s.path("server.db")))
+	found := s.checkStore(t.Context())
+	if found.Result != "ok" {
+		t.Errorf("got %+v", found)
+	}
+	s.checkReleases(t.Context())
+	s.checkClock(t.Context())
+	if !bytes.Equal(before, testkit.Must(os.ReadFile(s.path("server.db")))) {
+		t.Error("server.db was changed")
 	}
 }

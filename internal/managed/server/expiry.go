@@ -71,7 +71,7 @@ func (r *running) expiring(ctx context.Context) ([]reminders.Credential, error) 
 	}
 	networks, err := r.networks.Store.Networks(ctx, model.Filter{})
 	for _, n := range networks {
-		all = append(all, r.users.OfNetwork(ctx, n, r.networks.Polling(ctx), time.Now())...)
+		all = append(all, reminders.OfNetwork(ctx, n, r.networks.Polling(ctx), time.Now())...)
 	}
 	return all, err
 }

@@ -164,7 +164,7 @@ func TestImportLeavesNoSecretInPlainText(t *testing.T) {
 
 func TestImportThatFailsBeforeItsCommitChangesNothing(t *testing.T) {
 	u := newUpgrade(t)
-	store, err := OpenStore(t.Context(), u.Data) // as a command does, while 0.2.0 may still run
+	store, err := OpenStore(t.Context(), u.Data) // as a command does
 	u.must(err)
 	u.must(store.Close())
 	exec := func(statement string) {

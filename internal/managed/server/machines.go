@@ -89,6 +89,7 @@ func (s *Server) openDriver(ctx context.Context, r *running, releases *release.S
 	if err := s.checkDriver(); err != nil {
 		return nil, err
 	}
+	releases.AskVersions(ctx)
 	if s.Config.Nodes.Driver == driverQEMU {
 		return s.openMachines(ctx, r, releases)
 	}

@@ -17,14 +17,10 @@ import (
 const needsTimeout = 3 * time.Second
 
 // checkApplication returns an error if the name of a network's desired release says that it is too old for
-// the application, or for a pruned ledger. If no node responds, it allows the release: going back may be the way to repair the network.
+// the application. If no node responds, it allows the release: going back may be the way to repair the network.
 func checkApplication(ctx context.Context, n model.Network) error {
 	if !needs.LackingAny(n.Desired.Release) {
 		return nil
-	}
-	err := provision.CheckReleaseForPruned(n.Desired.Release, n.Status.Retention.OrZero().Horizon)
-	if err != nil {
-		return err
 	}
 	list, err := needsOf(ctx, n)
 	if err != nil || !list.IsLackedBy(n.Desired.Release) {

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"synod/client"
+	"synod/internal/base/hint"
 	"synod/internal/managed/azure"
 	"synod/internal/managed/backup"
 	"synod/internal/managed/model"
@@ -57,7 +58,7 @@ func (n *Networks) releasesFor(network model.Network) []portal.Release {
 	}
 	var all []release.Release
 	for _, r := range listed.List() {
-		if r, ok := r.OfKind(network.Desired.Kind); ok {
+		if r, ok := r.OfKind(network.Desired.Kind); ok && (r.CheckVersion() == nil || r.Name == network.Status.Release) {
 			all = append(all, r)
 		}
 	}
@@ -81,6 +82,9 @@ func (s *Server) checkRelease(releases release.Source, name, kind string) error 
 	r, ok := releases.Get(name)
 	if !ok {
 		return fmt.Errorf("unknown release %q", name)
+	}
+	if err := r.CheckVersion(); err != nil {
+		return fmt.Errorf("%s: %s", err.Error(), hint.Of(err))
 	}
 	if _, ok := r.OfKind(kind); ok {
 		return nil

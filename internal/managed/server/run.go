@@ -41,7 +41,6 @@ import (
 	"synod/internal/managed/provision/plan"
 	"synod/internal/managed/provision/process"
 	"synod/internal/managed/provision/release"
-	"synod/internal/managed/reminders"
 	"synod/internal/managed/server/credentials"
 	"synod/internal/managed/telemetry"
 	"synod/internal/managed/votes"
@@ -78,7 +77,6 @@ type running struct {
 	authority *credentials.Authority
 	tls       *tls.Config
 	clientCA  []byte // PEM
-	users     reminders.Users
 	token     string // "" without a static token
 	url       string
 	used      usedHosts

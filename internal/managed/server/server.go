@@ -88,7 +88,34 @@ func OpenStore(ctx context.Context, data string) (*model.Store, error) {
 	if _, err := os.Stat(name); err != nil {
 		return nil, hint.Add(fmt.Errorf("data directory has no store: %w", err), "pass the server's data directory with --data")
 	}
+	err := refuseEarlierServer(ctx, data)
+	if err != nil {
+		return nil, err
+	}
 	return model.OpenStore(ctx, name, time.Now)
+}
+
+// refuseEarlierServer returns an error if a server runs whose tables this release would update. That server
+// could not use them any more.
+func refuseEarlierServer(ctx context.Context, data string) error {
+	isEarlier, err := model.IsEarlierStore(ctx, filepath.Join(data, "server.db"))
+	if err != nil || !isEarlier {
+		return err
+	}
+	lock, err := os.Open(filepath.Join(data, "server.lock")) //nolint:gosec // a file in the server's own directory
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	if err != nil {
+		return fmt.Errorf("data directory: %w", err)
+	}
+	defer lock.Close()
+	err = syscall.Flock(int(lock.Fd()), syscall.LOCK_SH|syscall.LOCK_NB)
+	if errors.Is(err, syscall.EWOULDBLOCK) {
+		return hint.Add(fmt.Errorf("a server of an earlier release runs on %s, so nothing was changed", data),
+			"use the synod of that release, or upgrade the server first (docs/operate/upgrade.md)")
+	}
+	return err
 }
 
 // OpenReleases opens the releases in the data directory of a server, which may be running.

@@ -16,7 +16,7 @@ type Counts struct {
 	CommittedSeqno uint64         `json:"committed_seqno"`
 	AppChecksum    uint32         `json:"app_checksum"` // identifies the JavaScript application; 0 without one
 	Signatures     uint64         `json:"signatures"`
-	StateBytes     float64        `json:"state_bytes"` // 0 from releases up to 0.4.0
+	StateBytes     float64        `json:"state_bytes"`
 	Requests       *RequestCounts `json:"requests"`
 	Process        *struct {
 		CPUSeconds  float64 `json:"cpu_seconds"`

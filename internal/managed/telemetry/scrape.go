@@ -79,7 +79,7 @@ func (s *Scraper) takeSlot(ctx context.Context) bool {
 	}
 }
 
-// ask reads the JSON responses of a node: nodes of earlier releases have no others.
+// ask reads the JSON responses of a node.
 func ask(ctx context.Context, address, serviceCertificate string) []series.Sample {
 	ctx, cancel := context.WithTimeout(ctx, scrapeBudget)
 	defer cancel()

@@ -158,7 +158,7 @@ func (s *nodes) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		response["endorsements"] = strings.Repeat("A", 1000)
 	case "/gov/service/members":
 		response["value"] = []object{{"memberId": s.operator, "status": "Active"}}
-	case "/node/network/removable_nodes", "/gov/service/info":
+	case "/node/network/removable_nodes", "/node/version", "/gov/service/info":
 	default:
 		http.Error(w, r.URL.Path+" is not simulated", http.StatusNotFound)
 		return

@@ -104,7 +104,7 @@ func (e *serviceEndpoint) Drop(address string) {
 
 // Leave implements endpoint.Endpoint. Kubernetes does not say which clients a node has: they notice
 // when the node ends its connections.
-func (e *serviceEndpoint) Leave(ctx context.Context, address string, _ bool) {
+func (e *serviceEndpoint) Leave(ctx context.Context, address string) {
 	e.change(func(r *routes) {
 		r.addresses = slices.DeleteFunc(slices.Clone(r.addresses), func(a string) bool { return a == address })
 	})

@@ -50,8 +50,8 @@ func (e readersEndpoint) Address() string {
 	return hostPort(e.k.name+suffixReaders+"."+e.k.namespace+".svc", portService)
 }
 
-func (readersEndpoint) NamedAddress() string                { return "" }
-func (readersEndpoint) Route(...string)                     {}
-func (readersEndpoint) Leave(context.Context, string, bool) {}
-func (readersEndpoint) Drop(string)                         {}
-func (readersEndpoint) Close()                              {}
+func (readersEndpoint) NamedAddress() string          { return "" }
+func (readersEndpoint) Route(...string)               {}
+func (readersEndpoint) Leave(context.Context, string) {}
+func (readersEndpoint) Drop(string)                   {}
+func (readersEndpoint) Close()                        {}

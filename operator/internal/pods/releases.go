@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"log/slog"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -32,7 +33,7 @@ func (r Releases) Get(name string) (release.Release, bool) {
 	if found == nil {
 		return release.Release{}, false
 	}
-	result := release.Release{Name: found.Name, Image: found.Spec.Image, HostData: found.Spec.HostData}
+	result := release.Release{Name: found.Name, Image: found.Spec.Image, HostData: found.Spec.HostData, Version: versionOf(found)}
 	err = readCode(found.Spec.Allow, &result.Allow)
 	if l := found.Spec.Ledger; l != nil && err == nil {
 		result.Ledger = &release.Release{Image: l.Image, HostData: l.HostData}
@@ -43,6 +44,19 @@ func (r Releases) Get(name string) (release.Release, bool) {
 		return release.Release{}, false
 	}
 	return result, true
+}
+
+// ofChart matches the name and the image of a release that the chart has registered.
+var ofChart = regexp.MustCompile(`^(\d+\.\d+\.\d+) (.*/)?synod-node[:@]`)
+
+// versionOf returns the version of a release, or "". The chart names its release after the version. With another
+// image, such a name may be the version of the user's own application.
+func versionOf(r *v1alpha1.Release) string {
+	found := ofChart.FindStringSubmatch(r.Name + " " + r.Spec.Image)
+	if found == nil {
+		return ""
+	}
+	return "synod-" + found[1]
 }
 
 func readCode(allow *runtime.RawExtension, into *release.Code) error {

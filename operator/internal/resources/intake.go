@@ -19,6 +19,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/controller/controllerutil"
 
+	"synod/internal/base/oldest"
 	"synod/internal/managed/model"
 	"synod/operator/api/v1alpha1"
 	"synod/operator/internal/pods"
@@ -291,6 +292,8 @@ func (s *Store) releaseFault(name, kind string) string {
 		return "no release is current: create a Release with spec.current, or name one in spec.release"
 	case !exists:
 		return fmt.Sprintf("the release %q does not exist: to list releases, run kubectl get releases.managed.synod", name)
+	case found.CheckVersion() != nil:
+		return fmt.Sprintf("the release %q is older than %s, so the operator does not start it: choose a newer release", found.Name, oldest.Release)
 	case !fits:
 		return fmt.Sprintf("the release %q has no image for ledgers: use a Release with spec.ledger", found.Name)
 	}
@@ -489,6 +492,10 @@ func (s *Store) prepare(o *v1alpha1.Network, op *model.Operation) error {
 	d, err := desiredOf(o)
 	if err != nil {
 		return refuse("%s", err)
+	}
+	err = model.Network{ID: op.Network, Desired: d, Status: status}.CheckOldNodes(op.Kind)
+	if err != nil {
+		return err
 	}
 	serves := status.ServiceCertificate != ""
 	var in struct {

@@ -490,7 +490,7 @@ func checkBackupBesideAWait(t *testing.T, s Store, c *Clock) {
 	runs(upgrade.ID, test.ID)
 	update(test, model.OperationSucceeded, "RecoverNode")
 	runs(upgrade.ID)
-	update(upgrade, model.OperationRunning, model.StepWaitPrefix+model.ReasonStateTooLarge)
+	update(upgrade, model.OperationRunning, model.StepWaitForKeepers)
 	backup := start(model.KindBackup)
 	update(upgrade, model.OperationSucceeded, "RetireNode 0")
 	runs(backup.ID)

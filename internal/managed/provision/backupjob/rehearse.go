@@ -24,8 +24,7 @@ const (
 	// Rehearsal is the prefix of the temporary networks that test a restore. Names of other
 	// networks begin with a letter.
 	Rehearsal = "0-rehearsal-"
-	// rehearseStalled is how long a node that recovers from a backup may show no progress. Nodes of 0.1.0
-	// and 0.2.0 show none.
+	// rehearseStalled is how long a node that recovers from a backup may show no progress.
 	rehearseStalled = 10 * time.Minute
 	// rehearsePause is the time between two requests to this node, and requestTimeout bounds each.
 	rehearsePause  = 150 * time.Millisecond
@@ -81,9 +80,9 @@ func (r *Runner) Rehearse(ctx context.Context, n model.Network, op model.Operati
 	}
 	report("FetchBackup", model.OperationSucceeded, fmt.Sprintf("%d entries, %s", check.Entries, check.Verdict()))
 	report("RecoverNode", model.OperationRunning, "")
-	rel, ok := release.Find(r.o.Releases, n.Status.Release, n.Desired.Kind)
-	if !ok {
-		return nil, &model.Error{Code: model.CodeReleaseUnknown, Message: fmt.Sprintf("This server has no release %q.", n.Status.Release)}
+	rel, err := r.releaseToRehearse(n)
+	if err != nil {
+		return nil, err
 	}
 	node, err := r.o.Driver.Start(ctx, driver.NodeSpec{
 		Network: name, Release: rel, Kind: driver.KindRecover, CertificateDays: n.Desired.CertificateDays, Curve: n.Curve(), Hosts: r.o.Hosts,
@@ -107,6 +106,19 @@ func (r *Runner) Rehearse(ctx context.Context, n model.Network, op model.Operati
 		message += ". The server has no record of where this backup has ended, so nothing shows that it was not cut"
 	}
 	return json.Marshal(model.RehearsalResult{MessageResult: model.MessageResult{Message: message}, BackupSigner: signerOf(check)})
+}
+
+// releaseToRehearse returns the network's release or, if that one is too old, the release of new networks.
+func (r *Runner) releaseToRehearse(n model.Network) (release.Release, error) {
+	name := n.Status.Release
+	if release.IsTooOld(r.o.Releases, name, n) {
+		name = ""
+	}
+	rel, ok := release.Find(r.o.Releases, name, n.Desired.Kind)
+	if !ok || release.IsTooOld(r.o.Releases, name, n) {
+		return rel, &model.Error{Code: model.CodeReleaseUnknown, Message: fmt.Sprintf("This server has no release %q that it can start.", n.Status.Release)}
+	}
+	return rel, nil
 }
 
 // watchRehearsal waits until a node has recovered the public part of a ledger. It returns the last

@@ -12,6 +12,7 @@ import (
 	"synod/internal/base/backoff"
 	"synod/internal/base/ctxtime"
 	"synod/internal/managed/model"
+	"synod/internal/managed/provision/release"
 )
 
 const (
@@ -49,7 +50,7 @@ func (r *Runner) Run(ctx context.Context) {
 			if n.Desired.Deleted || n.Status.MadeAt.IsZero() {
 				continue
 			}
-			if r.continuousDue(n) {
+			if r.continuousDue(n) && !r.hasOldNodes(n) {
 				copying.start(n.ID, func() { r.copyContinuous(ctx, n) })
 			}
 			if r.renewalDue(n) {
@@ -61,7 +62,7 @@ func (r *Runner) Run(ctx context.Context) {
 			if r.surveyDue(n) {
 				surveying.start(n.ID, func() { r.surveyStore(ctx, n) })
 			}
-			if r.due(n) && r.rested(ctx, n) {
+			if r.due(n) && !r.hasOldNodes(n) && r.rested(ctx, n) {
 				r.startScheduled(ctx, n)
 			}
 		}
@@ -107,6 +108,14 @@ func (r *Runner) due(n model.Network) bool {
 	}
 	now := r.o.Now()
 	return model.Postdated(last, now) || now.Sub(cmp.Or(last, n.Status.MadeAt)) >= every
+}
+
+// hasOldNodes reports whether a backup would send proposals to nodes that are too old. Right after the server's start,
+// the conditions do not say so yet.
+func (r *Runner) hasOldNodes(n model.Network) bool {
+	return slices.ContainsFunc(n.Status.Nodes, func(node model.NodeStatus) bool {
+		return node.Release != "" && release.IsTooOld(r.o.Releases, node.Release, n)
+	})
 }
 
 // rested reports whether the pause after the server's last backup is over. Without it, a store that fails, or damages

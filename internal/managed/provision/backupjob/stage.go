@@ -36,9 +36,8 @@ type Stage struct {
 	// Previous are the certificates of earlier services in the ledger, oldest first.
 	Previous []string `json:"previous,omitempty"`
 	Entries  uint64   `json:"entries"`
-	// LedgerType and Pruned are those of the manifest.
+	// LedgerType is that of the manifest.
 	LedgerType string `json:"ledgerType,omitempty"`
-	Pruned     uint64 `json:"pruned,omitempty"`
 }
 
 func (r *Runner) stageDir(id model.NetworkID) string {
@@ -117,7 +116,7 @@ func (r *Runner) Fetch(ctx context.Context, id model.NetworkID, from model.Resto
 	}
 	return Stage{
 		Service: check.Service().Certificate, Previous: check.PreviousCertificates(), Entries: check.Entries,
-		LedgerType: check.Manifest.LedgerType, Pruned: uint64(check.Manifest.Pruned),
+		LedgerType: check.Manifest.LedgerType,
 	}, nil
 }
 

@@ -65,7 +65,7 @@ type Driver interface {
 	// records one.
 	Explain(ctx context.Context, network string, ordinal int, problem string) string
 	// Progress returns the last progress in the log of a running node, or of the work that prepares its disk.
-	// ok is false if there is none, as with releases 0.1.0 and 0.2.0, or if the log cannot be read. Several
+	// ok is false if there is none, or if the log cannot be read. Several
 	// goroutines may call it for the same network.
 	Progress(ctx context.Context, network string, ordinal int) (s progress.Status, ok bool)
 	// Remove removes all files of a network. Its nodes must be stopped.

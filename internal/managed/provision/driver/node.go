@@ -73,7 +73,7 @@ type Join struct {
 func (j Join) Config() map[string]any {
 	// Only the disk limits the snapshot: users cannot set this key, and a network must heal at any size.
 	c := map[string]any{"target_rpc_address": j.Target, "retry_timeout": "200ms", "fetch_snapshot_max_size": "1PB"}
-	if j.Reader { // earlier releases refuse the key
+	if j.Reader {
 		c["reader"] = true
 	}
 	return c

@@ -33,9 +33,9 @@ type Router interface {
 	NamedAddress() string
 	// Route sets the nodes for new connections by their addresses, the preferred one first.
 	Route(addresses ...string)
-	// Leave prepares for the end of a node that is no longer in the routes. A node that drains ends its
-	// connections itself, each with a response that says so. For other nodes, Leave ends them if it can.
-	Leave(ctx context.Context, address string, drains bool)
+	// Leave prepares for the end of a node that is no longer in the routes. The node ends its
+	// connections itself, each with a response that says so.
+	Leave(ctx context.Context, address string)
 	// Drop ends the connections to a node that does not respond, so that clients do not wait for it.
 	Drop(address string)
 	// Close closes the endpoint and all connections.

@@ -17,7 +17,6 @@ import (
 
 	"synod/internal/base/ctxtime"
 	"synod/internal/crypto/identity"
-	"synod/internal/net/socket"
 	"synod/internal/net/transport"
 )
 
@@ -32,10 +31,6 @@ const (
 	// routeWait is how long a new connection waits for an available node, for example during an
 	// election.
 	routeWait = 10 * time.Second
-	// leaveMax is how long a node that does not drain may take to respond to its open requests. For such
-	// a node, a connection without traffic for settledAfter counts as between requests.
-	leaveMax     = 2 * time.Second
-	settledAfter = 2 * time.Millisecond
 	// checkTimeout bounds the check of the certificate that an endpoint serves, refusalTimeout the check
 	// whether a node still listens.
 	checkTimeout   = 2 * time.Second
@@ -201,9 +196,6 @@ func (e *proxy) isFull() bool {
 type connection struct {
 	from, to net.Conn
 	address  string // of the node
-	// quiet is the time of the last traffic, in nanoseconds. It is negative if the traffic went to
-	// the node, which then still has to respond.
-	quiet atomic.Int64
 }
 
 func (p *connection) close() {
@@ -211,24 +203,11 @@ func (p *connection) close() {
 	_ = p.to.Close()
 }
 
-// settled reports whether the node has responded to all requests. It judges by the times of the
-// traffic, because the content is encrypted.
-func (p *connection) settled(now time.Time) bool {
-	at := p.quiet.Load()
-	return at >= 0 && now.UnixNano()-at >= int64(settledAfter) && !socket.Unread(p.from)
-}
-
-// justResponded reports whether the pause of a connection has only begun. That is the best time to
-// close it: later, the client's next request could cross the close, and get no response.
-func (p *connection) justResponded(now time.Time) bool {
-	return now.UnixNano()-p.quiet.Load() < int64(settledAfter+settledAfter/2)
-}
-
 // forward connects a client to a node, and copies data until both directions have ended.
 func (e *proxy) forward(ctx context.Context, from net.Conn) {
 	defer from.Close()
 	var hello []byte
-	if shared, ok := from.(*replayed); ok { // half-closing and settled need the socket itself
+	if shared, ok := from.(*replayed); ok { // half-closing needs the socket itself
 		from, hello = shared.Conn, shared.first
 	}
 	to, address, err := e.dial(ctx)
@@ -252,8 +231,8 @@ func (e *proxy) forward(ctx context.Context, from net.Conn) {
 	}
 	var both sync.WaitGroup
 	// Goroutine: copies the other direction until the connection ends. forward waits.
-	both.Go(func() { p.copyHalf(to, from, -1) })
-	p.copyHalf(from, to, 1)
+	both.Go(func() { p.copyHalf(to, from) })
+	p.copyHalf(from, to)
 	// A client that has leaked its connection never closes its side, and would keep its place here.
 	_ = from.SetReadDeadline(time.Now().Add(lingerMax)) // fails only if the connection is closed
 	both.Wait()
@@ -262,14 +241,13 @@ func (e *proxy) forward(ctx context.Context, from net.Conn) {
 var buffers = sync.Pool{New: func() any { return new([32 << 10]byte) }}
 
 // copyHalf copies one direction until its end, and then closes it for the receiver. An error ends
-// both directions. sign is the sign of the times in quiet.
-func (p *connection) copyHalf(to, from net.Conn, sign int64) {
+// both directions.
+func (p *connection) copyHalf(to, from net.Conn) {
 	buffer := buffers.Get().(*[32 << 10]byte) //nolint:forcetypeassert // the pool has no others
 	defer buffers.Put(buffer)
 	for {
 		n, err := from.Read(buffer[:])
 		if n > 0 {
-			p.quiet.Store(sign * time.Now().UnixNano())
 			if _, err := to.Write(buffer[:n]); err != nil {
 				p.close()
 				return
@@ -286,35 +264,8 @@ func (p *connection) copyHalf(to, from net.Conn, sign int64) {
 	}
 }
 
-// Leave implements Endpoint. Nodes of releases 0.1.0 and 0.2.0 do not drain, so it has to guess when
-// their connections are between requests. It returns when all are closed, or after leaveMax.
-func (e *proxy) Leave(ctx context.Context, address string, drains bool) {
-	if drains {
-		return
-	}
-	ctx, cancel := context.WithTimeout(ctx, leaveMax)
-	defer cancel()
-	for began := time.Now(); ; {
-		now, left := time.Now(), 0
-		e.mu.Lock()
-		for p := range e.open {
-			switch {
-			case p.address != address:
-			case p.settled(now) && (p.justResponded(now) || now.Sub(began) >= leaveMax/4):
-				p.close()
-			default:
-				left++
-			}
-		}
-		e.mu.Unlock()
-		if left == 0 {
-			return
-		}
-		if ctxtime.Sleep(ctx, settledAfter/2) != nil {
-			return
-		}
-	}
-}
+// Leave implements Endpoint. A proxy follows its routes at once, so nothing is left to wait for.
+func (e *proxy) Leave(context.Context, string) {}
 
 // Drop implements Endpoint. It spares a node that refuses new connections: this node does not hang, but
 // stops, and still responds to its clients.

@@ -153,11 +153,10 @@ func greeted(t *testing.T, e *proxy) net.Conn {
 func TestEndpointClosesOnlyWhatTheNodeWillNot(t *testing.T) {
 	t.Parallel()
 	for name, test := range map[string]struct {
-		drains, refuses, drop bool
-		open                  bool
+		refuses, drop bool
+		open          bool
 	}{
-		"a node that drains leaves":         {drains: true, open: true},
-		"a node of 0.2.0 leaves":            {},
+		"a node leaves":                     {open: true},
 		"a node that stops is unresponsive": {drop: true, refuses: true, open: true},
 		"a node that hangs is unresponsive": {drop: true},
 	} {
@@ -169,7 +168,7 @@ func TestEndpointClosesOnlyWhatTheNodeWillNot(t *testing.T) {
 			}
 			defer e.Close()
 			node, o := echo(t, "node "), provisiontest.Scene("0 Pvt", "1 vt")
-			o.Nodes[0].Address, o.Nodes[0].Drains = node.Addr().String(), test.drains
+			o.Nodes[0].Address = node.Addr().String()
 			o.Nodes[1].Address = echo(t, "other").Addr().String()
 			r := &Routing{voters: e}
 			r.route(&o)
@@ -191,44 +190,6 @@ func TestEndpointClosesOnlyWhatTheNodeWillNot(t *testing.T) {
 				t.Errorf("the connection is open: got %t (%v), want %t", open, err, test.open)
 			}
 		})
-	}
-}
-
-// A connection on which the next request has arrived is not quiet, though a busy machine has
-// not come to read it.
-func TestUnreadRequestIsNotQuiet(t *testing.T) {
-	t.Parallel()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer l.Close()
-	client, err := net.Dial("tcp", l.Addr().String())
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer client.Close()
-	from, err := l.Accept()
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer from.Close()
-	p := &connection{from: from}
-	p.quiet.Store(time.Now().Add(-time.Hour).UnixNano())
-	if !p.settled(time.Now()) {
-		t.Error("it is quiet")
-	}
-	if _, err := client.Write([]byte("a request")); err != nil {
-		t.Fatal(err)
-	}
-	for deadline := time.Now().Add(10 * time.Second); p.settled(time.Now()); {
-		if time.Now().After(deadline) {
-			t.Fatal("the request is not seen")
-		}
-	}
-	text := make([]byte, len("a request"))
-	if _, err := io.ReadFull(from, text); err != nil || string(text) != "a request" {
-		t.Errorf("got %q, %v, want the request", text, err)
 	}
 }
 

@@ -195,7 +195,7 @@ func (r *Routing) MoveClientsAway(ctx context.Context, o *plan.Observed, id stri
 	switch others := without(r.routes, n.Address); {
 	case n.Reader && r.readers != nil:
 		r.readers.Route(without(o.ReaderAddresses(), n.Address)...)
-		r.readers.Leave(ctx, n.Address, n.Drains)
+		r.readers.Leave(ctx, n.Address)
 	case !n.Reader && len(others) > 0:
 		r.setRoutes(others)
 		r.Leave(ctx, n)
@@ -205,7 +205,7 @@ func (r *Routing) MoveClientsAway(ctx context.Context, o *plan.Observed, id stri
 // Leave prepares the network's endpoint for the end of a node; see Router.Leave.
 func (r *Routing) Leave(ctx context.Context, n plan.NodeView) {
 	if r.voters != nil {
-		r.voters.Leave(ctx, n.Address, n.Drains)
+		r.voters.Leave(ctx, n.Address)
 	}
 }
 

@@ -2,7 +2,6 @@ package observe
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"time"
 
@@ -29,7 +28,7 @@ func (w *Watcher) ReadEnding(ctx context.Context, c *client.Client, o *plan.Obse
 	ctx, cancel := context.WithTimeout(ctx, endingTimeout)
 	defer cancel()
 	warnings, err := ending.Read(ctx, c, o.Now)
-	if err != nil && !errors.Is(err, ending.ErrOldNode) {
+	if err != nil {
 		return
 	}
 	o.Ending = &plan.Ending{}

@@ -33,18 +33,3 @@ func TestHeadroomHasThePrimarysLimitAndTheRecalledGrowth(t *testing.T) {
 		t.Errorf("got the samples %v, want that of 12 hours ago, and one of now", w.sizes)
 	}
 }
-
-func TestOnlyANodeThatHasReportedNoLimitIsUnlimited(t *testing.T) {
-	w, o := NewWatcher("bank", nil), &plan.Observed{}
-	w.lastReports["old"] = lastReport{reported: time.Now()}
-	w.lastReports["new"] = lastReport{reported: time.Now(), metrics: nodewire.SynodMetrics{StateLimit: 100}}
-	for _, id := range []string{"old", "new", "silent"} {
-		o.Nodes = append(o.Nodes, plan.NodeView{Node: driver.Node{NodeID: id}})
-	}
-	w.ReadMetrics(t.Context(), o)
-	for _, n := range o.Nodes {
-		if n.Unlimited != (n.NodeID == "old") {
-			t.Errorf("%s: got Unlimited %t", n.NodeID, n.Unlimited)
-		}
-	}
-}

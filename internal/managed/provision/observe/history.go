@@ -25,7 +25,7 @@ const (
 
 // ledgerStart is the first entry from which on the ledger of a node has no gap.
 type ledgerStart struct {
-	entry          uint64    // 0 if the node's release does not report it
+	entry          uint64    // 0 if the node has not reported it
 	stored         uint64    // the same for the status of the network
 	asked, changed time.Time // when the node responded last, and when entry changed last
 

@@ -67,7 +67,6 @@ func (k *keepersState) read(ctx context.Context, c *client.Client, o *plan.Obser
 		return nil, err
 	}
 	in := delegation.Input{Service: o.Service.Key, Members: listed.Body, Info: info.Body, Now: o.Now}
-	// Nodes up to 0.3.0 list no keepers, and lack the route of the reports.
 	if slices.ContainsFunc(list.Value, func(m govwire.Member) bool { return m.KeeperKey() != "" }) {
 		err = k.readReports(ctx, c, o, &in)
 		if err != nil {

@@ -27,12 +27,9 @@ func (w *Watcher) ReadMetrics(ctx context.Context, o *plan.Observed) {
 		n := &o.Nodes[i]
 		c, l := w.clients[n.Address], w.lastReports[n.NodeID]
 		responds := c != nil && n.Alive && n.Status == tables.NodeTrusted && n.Missed == 0
-		// An upgrade retires an old node as soon as a new one votes, and must know by then whether the state fits.
-		isNew := o.ChangesRelease() && n.Release == o.Target
-		if responds && (isNew || time.Since(l.reported) >= metricsEvery) {
+		if responds && time.Since(l.reported) >= metricsEvery {
 			var out nodewire.Metrics
 			if _, err := c.Get(ctx, "/node/metrics", &out); err == nil {
-				// Nodes of 0.3.0 and before never scrub, so there is nothing to wait for.
 				scrubbed := out.Synod.LedgerScrubbed == nil || *out.Synod.LedgerScrubbed
 				l = lastReport{damaged: out.Synod.LedgerDamaged, scrubbed: scrubbed, metrics: out.Synod, reported: time.Now()}
 				w.lastReports[n.NodeID] = l
@@ -40,7 +37,6 @@ func (w *Watcher) ReadMetrics(ctx context.Context, o *plan.Observed) {
 		}
 		n.LedgerDamaged, n.LedgerScrubbed = l.damaged, l.scrubbed
 		n.RefusedBatchStatus = l.metrics.RefusedBatchStatus
-		n.Unlimited = !l.reported.IsZero() && l.metrics.StateLimit == 0
 	}
 }
 

@@ -2,10 +2,8 @@ package observe
 
 import (
 	"context"
-	"net/http"
 	"slices"
 
-	"synod"
 	"synod/client"
 	"synod/internal/base/printable"
 	"synod/internal/govwire"
@@ -17,9 +15,6 @@ import (
 // readSuccession reads how far members have come with the succession to a key.
 func readSuccession(ctx context.Context, c *client.Client, key string, listed []client.MemberInfo) (*plan.Succession, error) {
 	list, err := c.Get(ctx, succession.Path, nil)
-	if synod.HasStatus(err, http.StatusNotFound) {
-		return &plan.Succession{Unsupported: true}, nil
-	}
 	if err != nil {
 		return nil, err
 	}

@@ -6,14 +6,11 @@ import (
 
 	"synod/client"
 	"synod/internal/managed/provision/plan"
-	"synod/internal/node/nodewire"
 	"synod/internal/store/tables"
 )
 
 // trustState is what ReadTrust remembers between two observations.
 type trustState struct {
-	hides map[string]bool // nodewire.Version.HidesMembers, by node ID
-
 	last   plan.Trust
 	readAt trustSource
 }
@@ -47,12 +44,7 @@ func (w *Watcher) ReadTrust(ctx context.Context, c *client.Client, o *plan.Obser
 		}
 		w.trust.last, w.trust.readAt = trust, source
 	}
-	oldNodes, err := w.hasOldNodes(ctx, o)
-	if err != nil {
-		return err
-	}
 	o.Trust = new(w.trust.last)
-	o.Trust.OldNodes = oldNodes
 	return nil
 }
 
@@ -67,31 +59,4 @@ func readTrustTables(ctx context.Context, c *client.Client, unsignedKey string) 
 		t.Succession, err = readSuccession(ctx, c, unsignedKey, members)
 	}
 	return t, err
-}
-
-// hasOldNodes reports whether a node runs that shows hidden members to applications. It asks each node
-// once, because a release's name says nothing about its code.
-func (w *Watcher) hasOldNodes(ctx context.Context, o *plan.Observed) (old bool, err error) {
-	running := map[string]bool{}
-	for _, n := range o.Nodes {
-		c := w.clients[n.Address]
-		if c == nil || !n.Alive || n.Status != tables.NodeTrusted {
-			continue
-		}
-		hides, known := w.trust.hides[n.NodeID]
-		if !known && n.Missed > 0 {
-			continue // waiting for it would delay its replacement
-		}
-		if !known {
-			var version nodewire.Version
-			if _, err := c.Get(ctx, "/node/version", &version); err != nil {
-				return false, err
-			}
-			hides = version.HidesMembers
-		}
-		running[n.NodeID] = hides
-		old = old || !hides
-	}
-	w.trust.hides = running
-	return old, nil
 }

@@ -42,7 +42,6 @@ type Watcher struct {
 	notAfter    map[string]time.Time      // of nodes' certificates, by node ID
 	hosts       map[string][]string       // in these certificates
 	refused     map[string]bool           // nodes that the join policy does not allow, by node ID
-	drains      map[int]bool              // see plan.NodeView.Drains, by ordinal; it outlasts a missed response
 	evidence    map[string]json.RawMessage
 	certsSeen   time.Time
 	endingRead  time.Time
@@ -78,7 +77,7 @@ func NewWatcher(network string, op *member.Operator) *Watcher {
 		network: network, op: op, led: time.Now(), clock: newClockState(),
 		clients: map[string]*client.Client{}, notAfter: map[string]time.Time{}, refused: map[string]bool{}, ledgers: map[string]ledgerStart{},
 		hosts:    map[string][]string{},
-		evidence: map[string]json.RawMessage{}, missed: map[int]int{}, drains: map[int]bool{}, kept: map[string]bool{},
+		evidence: map[string]json.RawMessage{}, missed: map[int]int{}, kept: map[string]bool{},
 		missedSince: map[int]time.Time{}, lastError: map[int]string{}, work: map[int]*work{}, lastReports: map[string]lastReport{},
 	}
 }
@@ -122,7 +121,6 @@ func (w *Watcher) closeUnused(nodes []driver.Node) {
 	}
 	maps.DeleteFunc(w.missed, func(ordinal, _ int) bool { return ended(ordinal) })
 	maps.DeleteFunc(w.lastError, func(ordinal int, _ string) bool { return ended(ordinal) })
-	maps.DeleteFunc(w.drains, func(ordinal int, _ bool) bool { return ended(ordinal) })
 }
 
 // serviceCertificateOf returns the certificate of the service that the running nodes belong to.
@@ -160,7 +158,7 @@ func (w *Watcher) Observe(ctx context.Context, known string, o *plan.Observed) *
 	responses := w.askAll(ctx, nodes, certificate)
 	for i, n := range nodes {
 		o.Nodes[i].Unresponsive, o.Nodes[i].DiskFull = w.unresponsiveFor(o.Nodes[i], o.Now), responses[n.Ordinal].Details.DiskFull
-		o.Nodes[i].Drains, o.Nodes[i].LastError, o.Nodes[i].Missed = w.drains[n.Ordinal], w.lastError[n.Ordinal], w.missed[n.Ordinal]
+		o.Nodes[i].LastError, o.Nodes[i].Missed = w.lastError[n.Ordinal], w.missed[n.Ordinal]
 	}
 	ask, primary := w.choosePrimary(nodes, responses)
 	if primary {
@@ -274,7 +272,7 @@ func (w *Watcher) askAll(ctx context.Context, nodes []driver.Node, certificate s
 			mu.Lock()
 			defer mu.Unlock()
 			if err == nil {
-				responses[n.Ordinal], w.missed[n.Ordinal], w.drains[n.Ordinal] = out, 0, out.Details.Drains
+				responses[n.Ordinal], w.missed[n.Ordinal] = out, 0
 				delete(w.lastError, n.Ordinal)
 				return
 			}

@@ -12,6 +12,6 @@
 //     started waits for a person.
 //   - Read replicas come last in a plan, so they never delay a step for the voters.
 //
-// Reading order: step.go, observed.go, plan.go, nodes.go (dead nodes, scaling, upgrades), too_large.go,
+// Reading order: step.go, observed.go, plan.go, nodes.go (dead nodes, scaling, upgrades), old_nodes.go,
 // disks.go and history.go (disks of nodes), spread.go (machines and zones), readers.go, host.go, foreign.go, conditions.go.
 package plan

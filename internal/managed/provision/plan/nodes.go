@@ -137,13 +137,10 @@ func reasonToReplace(bad []NodeView) string {
 
 // start plans to start a node. It runs the wanted release if the join policy allows
 // that, else the release of the other nodes. During a recovery it runs theirs too: on hardware, no other
-// code can join then. While the state is too large for the wanted release, it runs the one before.
+// code can join then.
 func (p *planner) start(reason string) {
 	rel, recovering := p.o.Target, IsRecovering(p.o.Service.Status)
-	switch {
-	case p.returnsToOldRelease() && !recovering:
-		rel = p.o.Runs
-	case !p.mayJoin() || recovering:
+	if !p.mayJoin() || recovering {
 		for _, n := range p.o.Nodes {
 			if n.Status == tables.NodeTrusted && n.Alive && !n.Reader {
 				rel = n.Release
@@ -157,7 +154,7 @@ func (p *planner) start(reason string) {
 // the wanted release, the join policy is not read. Allowed is then empty, which counts as
 // permission.
 func (p *planner) mayJoin() bool {
-	return p.o.TargetKnown && p.o.TargetTooOld == "" && (len(p.o.Service.Allowed) == 0 || p.o.Service.Allowed.Has(p.o.TargetCode))
+	return p.o.TargetKnown && (len(p.o.Service.Allowed) == 0 || p.o.Service.Allowed.Has(p.o.TargetCode))
 }
 
 // zone returns the zone with the fewest nodes, including those that are about to start. Voters and
@@ -200,7 +197,7 @@ func (p *planner) nodeToRetire(from []NodeView) NodeView {
 			cmp.Compare(flag(b.LedgerDamaged), flag(a.LedgerDamaged)),
 			cmp.Compare(flag(p.o.lacksHost(b)), flag(p.o.lacksHost(a))),
 			// Nodes of the release that is being replaced go first, the primary last among them.
-			cmp.Compare(flag(p.releaseStays(a)), flag(p.releaseStays(b))),
+			cmp.Compare(flag(a.Release == p.o.Target), flag(b.Release == p.o.Target)),
 			cmp.Compare(flag(a.NodeID == p.o.Service.Primary), flag(b.NodeID == p.o.Service.Primary)),
 			slices.Compare(imbalanceWithout(peers, a), imbalanceWithout(peers, b)),
 			cmp.Compare(in[b.Zone], in[a.Zone]),
@@ -252,14 +249,10 @@ func (p *planner) planUpgrade(healthy []NodeView) bool {
 		}
 	}
 	switch {
-	case p.o.StateTooLarge:
-		return p.planReturn(old < len(healthy))
 	case old == 0:
 		return false
 	case !p.o.TargetKnown:
 		p.failUnknownRelease()
-	case p.o.TargetTooOld != "":
-		p.add(Step{Kind: StepFail, Ordinal: -1, Release: p.o.Target, Reason: model.CodeOperationNotAllowed, Message: p.o.TargetTooOld})
 	case p.o.Service.Allowed.HardwareOnly() && len(p.o.TargetCode[release.SNPHostData]) == 0:
 		lack := "was added without a policy file: add the binary under a new name with synod server releases add --policy"
 		if healthy[0].Platform != "" {
@@ -290,7 +283,7 @@ func (p *planner) planUpgrade(healthy []NodeView) bool {
 // planEndOfUpgrade ends an upgrade: nodes of the replaced release can no longer join.
 func (p *planner) planEndOfUpgrade() bool {
 	switch {
-	case !p.o.Upgrading, p.o.StateTooLarge:
+	case !p.o.Upgrading:
 		return false
 	case len(p.o.Service.Allowed.Without(p.o.TargetCode)) > 0:
 		p.add(Step{Kind: StepDisallow, Ordinal: -1, NodeID: p.o.Service.Primary, Release: p.o.Target, Reason: "Upgrade"})

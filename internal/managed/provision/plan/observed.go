@@ -118,7 +118,7 @@ type Service struct {
 	Origin uint64
 	// Recovers is the certificate of the last service in the ledger, PEM; "" unless a recovery is under way.
 	Recovers string
-	// Readers are the IDs of the read replicas that get the ledger; nil if the release has no read replicas.
+	// Readers are the IDs of the read replicas that get the ledger.
 	Readers []string
 	// Allowed is the code that may join; empty if the join policy was not read.
 	Allowed release.Code
@@ -139,7 +139,7 @@ type Service struct {
 	CannotOpen string
 	// Resumes: the service resumes from sealed secrets, and opens automatically.
 	Resumes bool
-	// WritesWait is nil if enough nodes vote, and with nodes of 0.4.0 and earlier, which never wait.
+	// WritesWait is nil if enough nodes vote.
 	WritesWait *nodewire.WritesWait
 }
 
@@ -161,8 +161,6 @@ type NodeView struct {
 	LastError string
 	// Serves: the node is a read replica that responds, and hears from a primary.
 	Serves bool
-	// Drains: the node ends its clients' sessions itself when it leaves.
-	Drains bool
 	// DiskFull: the node writes nothing until its disk has free space.
 	DiskFull bool
 	// Stalled: the node responds to this server or the primary, but the primary says that it stores no new entries.
@@ -188,8 +186,8 @@ type NodeView struct {
 	LedgerDamaged, LedgerScrubbed bool
 	// RefusedBatchStatus is the HTTP status with which the node has lately refused a shipper's batch, or 0.
 	RefusedBatchStatus int
-	// Unlimited says that the node reports no limit of the state, as those up to release 0.4.0.
-	Unlimited bool
+	// TooOld: its release is too old for this server.
+	TooOld bool
 	// ProgressAt is when a node that does not serve yet has last shown progress; zero if never. Work is what
 	// it does now; nil if it is not known to advance.
 	ProgressAt time.Time
@@ -271,11 +269,10 @@ type Observed struct {
 	WasRecovering bool
 	// Runs is the release from before the current upgrade, if the server has it. A recovery
 	// starts this release unless the upgrade had replaced all nodes, because members may not
-	// have allowed the new one. RunsCode is what its nodes prove.
-	Runs     string
-	RunsCode release.Code
-	// StateTooLarge: nodes of Target would refuse writes that the nodes before them take. See JudgeStateSize.
-	StateTooLarge bool
+	// have allowed the new one.
+	Runs string
+	// LeavesOldRelease: the service was last open on a release that is too old, so it recovers on Target.
+	LeavesOldRelease bool
 	// Restoring: a backup will replace the network's state. Staged: the backup is copied to
 	// this machine and verified.
 	Restoring, Staged bool
@@ -290,7 +287,7 @@ type Observed struct {
 	Retention *model.Retention
 	// Erases names what retention erases in this kind of network.
 	Erases erasure.Subject
-	// TargetTooOld says why nodes of Target cannot use the pruned ledger, or is "".
+	// TargetTooOld says why the release that a user has chosen is never started, or is "".
 	TargetTooOld string
 	// HasOldDisks is true unless no disks are kept that no node prunes. The driver is asked only after such a vote.
 	HasOldDisks bool

@@ -14,7 +14,7 @@ const (
 	// FirstTries is the number of attempts to start the first node of a new network.
 	FirstTries = 3
 	// joinGrace is how long a new node may show no progress before it is in the network. It doubles for each
-	// node that has not joined, at most joinDoublings times: releases 0.1.0 and 0.2.0 never show progress.
+	// node that has not joined, at most joinDoublings times, because the driver may be unable to read its progress.
 	joinGrace     = 45 * time.Second
 	joinDoublings = 7
 	// firstGrace is how long the first node may neither respond nor show progress. A node that recovers gets more time.
@@ -45,6 +45,12 @@ func Next(d model.Desired, o Observed) []Step {
 		p.planFoundDisks()
 	case o.StatusLost:
 		p.wait(model.ReasonStatusLost, "%s", statusLost)
+	case o.HasOldNodes() && d.RunningState == model.RunningPaused:
+		p.planPause()
+	case o.HasOldNodes():
+		p.planOldNodes()
+	case o.TargetTooOld != "" && d.RunningState != model.RunningPaused:
+		p.add(Step{Kind: StepFail, Ordinal: -1, Reason: model.CodeOperationNotAllowed, Message: o.TargetTooOld})
 	case p.planEndOfMove():
 	case d.RunningState == model.RunningPaused:
 		p.planPause()
@@ -264,7 +270,6 @@ func (p *planner) planRunning() {
 	}
 	p.planMove()
 	p.planReaders()
-	p.planWaitForSmallerState()
 }
 
 // planEndpoint makes the network reachable for clients. It reports whether it has planned a step or a wait.

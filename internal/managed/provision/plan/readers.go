@@ -54,11 +54,6 @@ func (p *planner) planReaders() {
 	missing := need - len(c.healthy) - len(c.joining)
 	useless := slices.IndexFunc(c.bad, func(n NodeView) bool { return !n.Alive || !n.Serves })
 	switch {
-	case need > 0 && p.o.Service.Readers == nil:
-		p.add(Step{
-			Kind: StepFail, Ordinal: -1, Reason: model.CodeReadersNotSupported,
-			Message: fmt.Sprintf("release %s has no read replicas: upgrade the network, or set the number of read replicas to 0", p.o.Target),
-		})
 	case useless >= 0:
 		p.add(nodeStep(StepRetire, c.bad[useless], reasonToReplace(c.bad[useless:useless+1]), c.bad[useless].End()))
 	case len(c.healthy) >= need && len(c.joining) > 0 && !p.upgradesReader(c):

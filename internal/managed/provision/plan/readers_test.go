@@ -53,12 +53,11 @@ func TestReadReplicasChangeAfterTheVoters(t *testing.T) {
 		"read replicas alone do not keep a recovery": {1, "0 vtd,1 vtd,2 vtd,3 te", nil, "StopNodes Recovery"},
 		"none joins a service that recovers":         {1, three, func(o *plan.Observed) { o.Service.Status = "Recovering" }, "WaitForMembers RecoveryVote"},
 
-		"voters are upgraded first":       {1, three + ",3 tE", next, "StartNode Join b next Upgrade"},
-		"then read replicas":              {1, threeNext + ",3 tE", next, "StartNode Join b next Upgrade*"},
-		"the new one may catch up":        {1, threeNext + ",3 tE,4 ten", next, "Wait Joining"},
-		"and the old one leaves":          {1, threeNext + ",3 tE,4 tEn", next, "RetireNode 3 TooMany*"},
-		"a release without read replicas": {1, three, func(o *plan.Observed) { o.Service.Readers = nil }, "Fail ReadersNotSupported"},
-		"which is fine if none is asked":  {0, three, func(o *plan.Observed) { o.Service.Readers, o.ReadersOpen = nil, false }, ""},
+		"voters are upgraded first":      {1, three + ",3 tE", next, "StartNode Join b next Upgrade"},
+		"then read replicas":             {1, threeNext + ",3 tE", next, "StartNode Join b next Upgrade*"},
+		"the new one may catch up":       {1, threeNext + ",3 tE,4 ten", next, "Wait Joining"},
+		"and the old one leaves":         {1, threeNext + ",3 tE,4 tEn", next, "RetireNode 3 TooMany*"},
+		"which is fine if none is asked": {0, three, func(o *plan.Observed) { o.Service.Readers, o.ReadersOpen = nil, false }, ""},
 	} {
 		d, o := withReaders(tc.readers, strings.Split(tc.nodes, ",")...)
 		if tc.change != nil {

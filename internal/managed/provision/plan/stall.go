@@ -18,9 +18,13 @@ type Stall struct {
 func (s *Stall) Condition() model.Condition {
 	c := model.Condition{Type: model.ConditionStalled, Status: "True", Reason: string(s.Step.Kind)}
 	c.Message = fmt.Sprintf("the step %s keeps failing: %s", s.Step.Name(), s.Cause)
-	if s.Step.Kind == StepWait {
+	switch {
+	case s.Step.Kind == StepWait:
 		c.Reason = model.ReasonNotSeen
 		c.Message = "the network cannot be observed: " + s.Cause
+	case s.Step.Reason == model.ReasonReleaseTooOld:
+		c.Reason = s.Step.Reason
+		c.Message = s.Cause
 	}
 	return c
 }

@@ -14,8 +14,6 @@ type Trust struct {
 	NoMembers bool
 	// OperatorVisible: an operator member lacks the mark that hides it from applications.
 	OperatorVisible bool
-	// OldNodes: a node runs that ignores this mark.
-	OldNodes bool
 	// Succession is nil unless the service is open with a key from a recovery, and was not yet seen to have one.
 	Succession *Succession
 }
@@ -24,7 +22,6 @@ type Trust struct {
 type Succession struct {
 	Signed      bool     // by a majority
 	Begun       bool     // a member has signed
-	Unsupported bool     // the nodes cannot store signatures
 	Needed      int      // further signatures
 	Unsigned    []string // names of the members who have not signed
 	UnsignedIDs []string
@@ -47,7 +44,7 @@ func (s *Succession) owed(mayBeCopy bool) bool {
 }
 
 func (t *Trust) conditions(mayBeCopy bool) (all []model.Condition) {
-	if t.OperatorVisible || t.OldNodes {
+	if t.OperatorVisible {
 		all = append(all, t.operatorInApplications())
 	}
 	if t.Succession.owed(mayBeCopy) {
@@ -59,15 +56,9 @@ func (t *Trust) conditions(mayBeCopy bool) (all []model.Condition) {
 func (t *Trust) operatorInApplications() model.Condition {
 	c := model.Condition{Type: model.ConditionOperatorInApplications, Status: "True"}
 	const fault = "the operator can call the application as a member; "
-	switch {
-	case t.NoMembers:
+	c.Reason, c.Message = "NotHidden", fault+"members end that with a proposal (synod member hide-operator)"
+	if t.NoMembers {
 		c.Reason, c.Message = "NoMembers", fault+"the network has no members who could vote to end that"
-	case !t.OperatorVisible:
-		c.Reason, c.Message = "OldNodes", fault+"it is marked as hidden, but nodes of 0.3.0 and earlier ignore that: upgrade the network"
-	case t.OldNodes:
-		c.Reason, c.Message = "NotHidden", fault+"to end that, upgrade the network, and let members pass a proposal (synod member hide-operator)"
-	default:
-		c.Reason, c.Message = "NotHidden", fault+"members end that with a proposal (synod member hide-operator)"
 	}
 	return c
 }
@@ -78,10 +69,6 @@ const namesMax = 10
 func (s *Succession) missing(mayBeCopy bool) model.Condition {
 	c := model.Condition{Type: model.ConditionSuccessionMissing, Status: "True"}
 	const fault = "clients with a trust file from before the recovery refuse the new key until members sign the succession"
-	if s.Unsupported {
-		c.Reason, c.Message = "OldNodes", fault+". Nodes of 0.3.0 and earlier cannot store it: upgrade the network first"
-		return c
-	}
 	names := strings.Join(s.Unsigned[:min(len(s.Unsigned), namesMax)], "; ")
 	if len(s.Unsigned) > namesMax {
 		names += fmt.Sprintf("; and %d more", len(s.Unsigned)-namesMax)

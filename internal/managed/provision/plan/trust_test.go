@@ -15,10 +15,7 @@ func TestConditionsOfTrustLastUntilTheyAreSeenSolved(t *testing.T) {
 		kind, reason, text string
 	}{
 		{Trust{OperatorVisible: true}, operator, "NotHidden", "synod member hide-operator"},
-		{Trust{OperatorVisible: true, OldNodes: true}, operator, "NotHidden", "upgrade the network"},
-		{Trust{OldNodes: true}, operator, "OldNodes", "upgrade the network"},
 		{Trust{OperatorVisible: true, NoMembers: true}, operator, "NoMembers", "no members"},
-		{Trust{Succession: &Succession{Unsupported: true}}, succession, "OldNodes", "upgrade the network"},
 		{Trust{Succession: &Succession{Needed: 1, Unsigned: []string{"ann", "bob"}}}, succession, "MembersToSign", "ann; bob"},
 		{Trust{Succession: &Succession{Needed: 51, Unsigned: make([]string, 100)}}, succession, "MembersToSign", "and 90 more"},
 		{Trust{Succession: &Succession{Needed: 1, Begun: true}}, succession, "MembersToSign", "Do not sign for a copy"},

@@ -20,7 +20,7 @@ const (
 
 // LacksSuccession reports whether members can and should sign the key of a recovered service.
 func (o *Observed) LacksSuccession() bool {
-	return o.Trust != nil && o.Trust.Succession.owed(o.MayBeCopy) && !o.Trust.Succession.Unsupported
+	return o.Trust != nil && o.Trust.Succession.owed(o.MayBeCopy)
 }
 
 // need returns what a recovery needs of members now, as in model.Waiting.For, or "".
@@ -40,7 +40,7 @@ func (o *Observed) need() string {
 }
 
 func (o *Observed) operatorReopens() bool {
-	return o.Service.OperatorHolds && o.Service.Holders == 1 && !o.OpenRefused
+	return o.Service.OperatorHolds && o.Service.Holders == 1 && !o.OpenRefused && !o.membersDecideCode()
 }
 
 // needsNoShares reports whether sealed secrets or the operator's share stand in for those of members.
@@ -116,7 +116,7 @@ var tasks = map[string]string{
 // approveCommand names the new key where the operator does not vouch for it.
 func (o *Observed) approveCommand() string {
 	command := "synod recovery approve --as MEMBER --url " + cmp.Or(o.Address, "URL")
-	if o.MayBeCopy || o.MissingOperator != nil || (o.Trust != nil && o.Trust.OldNodes) {
+	if o.MayBeCopy || o.MissingOperator != nil {
 		command += " --fingerprint " + o.Service.Key
 	}
 	return command

@@ -30,8 +30,8 @@ type Config struct {
 	// MinimumTCB is the oldest firmware of SEV-SNP that gets the operator's recovery share, as release.SNPMinimumTCB
 	// has it. It is no part of a release, so it can still be set after a disaster.
 	MinimumTCB string `json:"minimumTCB"`
-	// Time names the time servers in the launch document. There is no default, because the images of
-	// release 0.3.0 refuse the key.
+	// Time names the time servers in the launch document. There is no default, because it would change the
+	// launch documents that members have allowed.
 	Time *launch.Time `json:"time"`
 }
 

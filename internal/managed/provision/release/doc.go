@@ -5,5 +5,5 @@
 //
 // Invariant: the binary of a release never changes.
 //
-// Reading order: release.go, code.go, store.go.
+// Reading order: release.go, code.go, store.go, version.go.
 package release

@@ -1,6 +1,10 @@
 package release
 
-import "synod/internal/managed/model"
+import (
+	"cmp"
+
+	"synod/internal/managed/model"
+)
 
 // OfKind returns what the nodes of a network with a model.Desired.Kind run. It reports false for a ledger if
 // the release lacks synod-ledger.
@@ -15,6 +19,7 @@ func (r Release) OfKind(kind string) (Release, bool) {
 	}
 	part := *ledger
 	part.Name, part.AddedAt, part.Notes = r.Name, r.AddedAt, r.Notes
+	part.Version = cmp.Or(part.Version, r.Version)
 	return part, true
 }
 

@@ -20,6 +20,8 @@ type Release struct {
 	Image string   `json:"image,omitempty"` // of the container, if the driver starts containers
 	Path  string   `json:"path"`            // of the binary
 	Args  []string `json:"args,omitempty"`  // come before the node's arguments, such as "node"
+	// Version is what the binary reports, such as "synod-0.6.0"; "" if that is not known.
+	Version string `json:"version,omitempty"`
 	// HostData identifies the code in virtual evidence: the SHA-256 of the binary, in hex.
 	HostData string `json:"hostData,omitempty"`
 	// Allow is the code that members allow for this release, if its nodes run on AMD SEV-SNP. Nil:

@@ -2,6 +2,7 @@ package release
 
 import (
 	"cmp"
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -104,10 +105,16 @@ const digestShown = 12
 
 // AddBinaries copies the binaries of a release, and returns it with their HostData. An empty name stands
 // for the version and the digest. It is an error if other binaries have this name: a release never changes.
+// It refuses binaries that are too old.
 func (r *Store) AddBinaries(from Release, version string) (_ Release, err error) {
 	for part := &from; part != nil; part = part.Ledger {
 		if part.HostData, err = sha256hex.File(part.Path); err != nil {
 			return Release{}, fmt.Errorf("release %s: %w", from.Name, err)
+		}
+		part.Version = part.askVersion(context.Background())
+		err = Release{Name: cmp.Or(from.Name, part.Path), Version: part.Version}.CheckVersion()
+		if err != nil {
+			return Release{}, err
 		}
 	}
 	// Scripts find the name by the digest of synod-node. So the ledger's binary counts only if nothing else differs.
