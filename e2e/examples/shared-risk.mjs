@@ -79,11 +79,19 @@ async function scenario(browser) {
   await submit(csv('<img src=x>,Energy,España,A,1'), 'Stored 1 row.')
   await page.getByRole('cell', { name: '<img src=x>' }).waitFor()
 
+  const excel = csv('Müller,Energy,España,A,1')
+  excel.buffer = Buffer.from(excel.buffer.toString(), 'latin1')
+  await submit(excel, 'Line 2: a character cannot be read as UTF-8')
+  await page.getByLabel('Encoding').selectOption('windows-1252')
+  await submit(excel, 'Read as windows-1252 with commas.')
+  await page.getByRole('cell', { name: 'Müller' }).waitFor()
+  await page.getByLabel('Encoding').selectOption('utf-8')
+
   const own = page.getByRole('table', { name: 'Alpha, 2027-Q1: 6 rows, 35,825,301.74 EUR' })
   await submit(join(project, 'samples/exposures.csv'), 'Read as UTF-8 with commas.')
   const clean = await cells(own)
   assert.deepEqual(clean[1], ['Energía del Sur, S.A.', 'Energy', 'España', 'B', '8,250,000.50'])
-  for (const [file, note] of [['exposures.json', 'Read as JSON'], ['spreadsheet.csv', 'Read as Windows-1252 with semicolons.']]) {
+  for (const [file, note] of [['exposures.json', 'Read as JSON'], ['spreadsheet.csv', 'Read as UTF-8 with semicolons.']]) {
     await submit(join(project, 'samples', file), note)
     await own.waitFor()
     assert.deepEqual(await cells(own), clean, file)

@@ -28,7 +28,7 @@ export const submit = write(call => {
   const mark = call.query.get('decimal')
   if (mark !== undefined && mark !== 'point' && mark !== 'comma') throw badRequest('decimal must be point or comma.')
 
-  const file = readExposures(round, call.bytes(), mark && (mark === 'point' ? '.' : ','))
+  const file = readExposures(round, call.bytes(), mark && (mark === 'point' ? '.' : ','), call.query.get('encoding'))
   const version = (earlier?.version ?? withdrawn(round).get(bank.key) ?? 0) + 1
   submissions(round).set(bank.key, { bank: bank.name, version })
   rows(round).set(bank.key, file.rows)

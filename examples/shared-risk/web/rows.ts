@@ -24,8 +24,14 @@ function form(s: Session, load: () => Promise<void>): HTMLElement {
     'select',
     { name: 'mark' },
     el('option', { value: '' }, 'Find it in the file'),
-    el('option', { value: '?decimal=point' }, 'Point: 1,234.56'),
-    el('option', { value: '?decimal=comma' }, 'Comma: 1.234,56'),
+    el('option', { value: '&decimal=point' }, 'Point: 1,234.56'),
+    el('option', { value: '&decimal=comma' }, 'Comma: 1.234,56'),
+  )
+  const encoding = el(
+    'select',
+    { name: 'encoding' },
+    el('option', { value: 'utf-8' }, 'UTF-8'),
+    el('option', { value: 'windows-1252' }, 'Windows-1252 (Excel)'),
   )
   const made = el(
     'form',
@@ -35,6 +41,7 @@ function form(s: Session, load: () => Promise<void>): HTMLElement {
       'div',
       { class: 'row' },
       el('label', {}, 'File', el('input', { type: 'file', name: 'file', required: true })),
+      el('label', {}, 'Encoding', encoding),
       el('label', {}, 'Decimal mark', mark),
       el('button', {}, 'Submit file'),
     ),
@@ -42,7 +49,8 @@ function form(s: Session, load: () => Promise<void>): HTMLElement {
   onSubmit(made, async data => {
     const file = data.get('file') as File
     if (file.size > bytesMax) throw new Error(`The file is too large: it can have ${bytesMax >> 10} KiB at most.`)
-    const done = (await post(s.who, inRound(s, `/file${data.get('mark')}`), await file.arrayBuffer())).json<Submitted>()
+    const path = inRound(s, `/file?encoding=${data.get('encoding')}${data.get('mark')}`)
+    const done = (await post(s.who, path, await file.arrayBuffer())).json<Submitted>()
     await s.refresh()
     await load()
     return [`Stored ${count(done.rows, 'row')}.`, ...done.notes].join('\n')

@@ -1,4 +1,5 @@
 // CSV, as spreadsheets write it: with any usual separator, and with lines above the header.
+// Papa Parse would keep the quotes of ="007" and of a field after a space, and would split such a field at its commas.
 import { invalidFile } from './text'
 
 export interface Line {

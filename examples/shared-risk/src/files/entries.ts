@@ -27,8 +27,8 @@ const remark =
 const markedRemark = /^(# |[^:]{1,12}: )/
 
 /** Adds to `notes` how the file was read. */
-export function entriesOf(rules: Rules, bytes: ArrayBuffer, notes: string[]): Iterable<Entry> {
-  const { text, encoding } = decode(bytes)
+export function entriesOf(rules: Rules, bytes: ArrayBuffer, notes: string[], named?: string): Iterable<Entry> {
+  const { text, encoding } = decode(bytes, named)
   if (text.trim() === '') throw invalidFile('The file is empty. A bank without exposures submits only the header.')
   return isJson(text) ? fromJson(rules, text, encoding, notes) : fromCsv(rules, text, encoding, notes)
 }

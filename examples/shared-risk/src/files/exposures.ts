@@ -27,14 +27,19 @@ interface Draft {
   row?: { counterparty: string; cell: number }
 }
 
-export function readExposures(rules: Rules, bytes: ArrayBuffer, mark?: Mark): { rows: Exposure[]; notes: string[] } {
+export function readExposures(
+  rules: Rules,
+  bytes: ArrayBuffer,
+  mark?: Mark,
+  encoding?: string,
+): { rows: Exposure[]; notes: string[] } {
   if (bytes.byteLength > bytesMax) throw tooLarge(`${bytesMax >> 10} KiB`)
   const notes: string[] = []
   const draftOf = drafter(rules)
   const drafts: Draft[] = []
   const faults: string[] = []
   let count = 0
-  for (const entry of entriesOf(rules, bytes, notes)) {
+  for (const entry of entriesOf(rules, bytes, notes, encoding)) {
     const draft = draftOf(entry)
     if (typeof draft === 'string') {
       if (faults.push(`${entry.place}: ${draft}.`) === faultsMax) break

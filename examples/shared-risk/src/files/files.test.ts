@@ -5,8 +5,9 @@ import type { Mark } from './amounts'
 import { bytesMax, readExposures, rowsMax } from './exposures'
 
 type File = string | number[]
-const read = (file: File, mark?: Mark) =>
-  readExposures(rules, typeof file === 'string' ? ccf.strToBuf(file) : Uint8Array.from(file).buffer, mark)
+const read = (file: File, mark?: Mark, encoding?: string) =>
+  readExposures(rules, typeof file === 'string' ? ccf.strToBuf(file) : Uint8Array.from(file).buffer, mark, encoding)
+const readAs = (encoding: string, file: File) => read(file, undefined, encoding)
 
 const units = (text: string) => [...text].map(c => c.charCodeAt(0))
 const utf16le = (text: string) => units(text).flatMap(u => [u & 255, u >> 8])
@@ -37,9 +38,7 @@ describe('gives the rows of the clean file', () => {
     NFD: clean.normalize('NFD'),
     'UTF-16LE': utf16le(`\ufeff${clean}`),
     'UTF-16BE': utf16be(`\ufeff${clean}`),
-    'UTF-16 without a mark': utf16le(clean),
     'semicolons and decimal commas': german,
-    'Windows-1252': windows(german),
     tabs: german.replace(/;/g, '\t'),
     'sep=': `sep=|\r\n${german.replace(/;/g, '|')}`,
     'title and empty rows': `Exposures, by sector;;;\n"Q1\n;;;\n${german};;;\n\n`,
@@ -161,18 +160,25 @@ test('a name is read as it was written, or the file is refused', () => {
     ...units('counterparty,sector,country,amount\r\n'),
     ...units(`${name},Energy,Espana,1\r\n`),
   ]
-  const others = {
-    Mac: 'M\x9fller|S\x9ahne|B\x8acker|Caf\x8e|Pe\x96a|Energ\x92a|Le\x97n|\x80rzte|\x85l AG|Gro\xa7|O\xd5Brien|\xe7ngel|Per\x9c',
-    DOS: 'S\x94hne B\x84cker|M\x81ller|Caf\x82|Stra\xe1e|M\xa0laga|Bogot\xa0|\x8erzte|M\x9aLLER|Societ\x85|Malm\x94|Pe\xa4a',
-    'Windows-1250 and -1251': '\xa3\xf3d\x9f|Dvo\xf8\xe1k|\xc8esk\xe1 spo\xf8itelna|\xd1\xe1\xe5\xf0\xe1\xe0\xed\xea',
+  const names = [
+    ['windows-1252', 'O\x92Brien M\xfcller \x8akoda', 'O’Brien Müller Škoda'],
+    ['windows-1250', '\xa3\xf3d\x9f', 'Łódź'],
+    ['macintosh', 'M\x9fller', 'Müller'],
+  ]
+  for (const [encoding, bytes, name] of names) {
+    expect(() => read(file(bytes))).toThrow(/^Line 2: a character cannot be read as UTF-8.* name its encoding/)
+    expect(readAs(encoding, file(bytes)).rows[0][0]).toBe(name)
   }
-  for (const name of Object.values(others).join('|').split('|')) {
-    expect(() => read(file(name))).toThrow(/^Line 2: a character .* Save the file as UTF-8/)
-  }
-  const western = 'Müller|MÜLLER|Österreich|Société|Straße|Málaga|Ørsted|São João|Crédit Ægir|Água|CONSTRUÇÃO|A × B'
-  for (const name of western.split('|')) expect(read(file(name)).rows[0][0]).toBe(name)
-  const signs = { 'O\x92Brien': 'O’Brien', '\x8akoda': 'Škoda', 'A \x96 B': 'A – B', '\x84Post\x93': '„Post“' }
-  for (const [bytes, name] of Object.entries(signs)) expect(read(file(bytes)).rows[0][0]).toBe(name)
+  expect(() => readAs('windows-1252', file('M\x81ller'))).toThrow('Line 2: a character cannot be read as windows-1252')
+  expect(() => readAs('windows-1252', clean)).toThrow('Line 2: a character is UTF-8, not windows-1252')
+  expect(() => readAs('windows-1252', `${header}Банк,Energy,Espana,1`)).toThrow('Line 2: a character is UTF-8')
+  expect(() => readAs('windows-1252', file('M\xfcller S\xc3\xb6hne'))).toThrow('Line 2: a character is UTF-8')
+  expect(() => readAs('ansi', clean)).toThrow('The encoding is not supported')
+  expect(() => read(file('\xed\xa0\x80'))).toThrow('Line 2: a character cannot be read as UTF-8')
+  expect(() => read([...utf16le(`\ufeff${header}`), 0x3d, 0xd8, 0x41, 0])).toThrow('Line 2: a character cannot be read')
+  expect(() => read(utf16le(clean))).toThrow('Line 1: a character cannot be read as UTF-8')
+  expect(readAs('utf-16le', utf16le(clean)).rows).toEqual(rows)
+  expect(readAs('windows-1252', `\ufeff${clean}`).rows).toEqual(rows)
 })
 
 test('a company named Total is a row, and a header alone is no exposure', () => {
@@ -182,8 +188,8 @@ test('a company named Total is a row, and a header alone is no exposure', () => 
 })
 
 test('the notes say what was left out', () => {
-  expect(read(windows(`Q1\n${german}Total;;;1.235.467,50`)).notes).toEqual([
-    'Read as Windows-1252 with semicolons.',
+  expect(readAs('windows-1252', windows(`Q1\n${german}Total;;;1.235.467,50`)).notes).toEqual([
+    'Read as windows-1252 with semicolons.',
     'The header is in line 2. The lines above it are left out.',
     'Line 5 is a total. It matches the rows, and is left out.',
   ])
@@ -243,6 +249,19 @@ const many = (count: number) => header + 'X,Energy,España,1\n'.repeat(count)
 
 test('the largest number of rows is read', () => {
   expect(read(many(rowsMax)).rows).toHaveLength(rowsMax)
+})
+
+function widest(encode: (text: string) => number[]): number[] {
+  const line = encode(`${'Müller '.repeat(13)},Energy,España,1\n`)
+  return encode(header).concat(...Array(Math.floor(bytesMax / line.length) - 1).fill(line))
+}
+
+test('the largest file in a code page is read', () => {
+  expect(readAs('windows-1252', widest(windows)).rows[0][2]).toBe(100)
+})
+
+test('the largest file in UTF-16 is read', () => {
+  expect(readAs('utf-16be', widest(utf16be)).rows[0][2]).toBe(100)
 })
 
 test('one more row is refused', () => {
