@@ -64,7 +64,7 @@ func verifyingCommands(c *cobra.Command) (found []string) {
 // searches find verifiers in the files whose paths match. A group in the pattern names one of several in a file.
 var searches = []struct{ paths, pattern string }{
 	// Callers of the verifying packages.
-	{`\.go$`, `ledgercheck\.(?:Verify|Inspect|Trusting|TrustFile|Options)\b`},
+	{`\.go$`, `ledgercheck\.(?:Verify|Inspect|Trusting\w*|TrustFile|Options)\b`},
 	{`\.go$`, `check\.NewVerifier\w*\b`},
 	{`\.go$`, `report\.Verify\w+\b`},
 	{`\.go$`, `audit\.Check\b`},

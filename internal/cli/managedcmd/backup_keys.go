@@ -3,7 +3,6 @@ package managedcmd
 import (
 	"errors"
 	"fmt"
-	"slices"
 
 	"github.com/spf13/cobra"
 
@@ -17,7 +16,7 @@ import (
 	"synod/internal/verify/ledgercheck"
 )
 
-const backupCertHelp = "the service's certificate at the time of the backup, or all that it has had, PEM"
+const backupCertHelp = "the service's certificate at the time of the backup, or a file with its endorsed earlier keys, PEM"
 
 // backupKeys are the keys that the user has given for a backup. The zero value stands for none.
 type backupKeys struct {
@@ -44,17 +43,17 @@ func readBackupTrust(cmd *cobra.Command, trust *command.Trust) (backupKeys, erro
 	return keys, nil
 }
 
-// addEarlier adds the replaced keys that count for the transaction with which the server says that a backup ends.
-func (k *backupKeys) addEarlier(signedUpTo string) {
-	last, err := synod.ParseTxID(signedUpTo)
-	if err != nil || len(k.list) == 0 || len(k.file.Pins) > 0 {
-		return
+// earlier returns the key with a fingerprint, if it is from before a recovery and counts only for some transactions.
+func (k backupKeys) earlier(fingerprint string) (trusted.Earlier, bool) {
+	if k.file != nil && len(k.file.Pins) > 0 {
+		return trusted.Earlier{}, false
 	}
-	for _, earlier := range k.list[0].Earlier() {
-		if earlier.Covers(last) == nil {
-			k.list = append(k.list, trusted.FromCertificate(earlier.Certificate()))
+	for _, key := range ledgercheck.EarlierOf(k.list) {
+		if key.Fingerprint() == fingerprint {
+			return key, true
 		}
 	}
+	return trusted.Earlier{}, false
 }
 
 func readBackupKeys(cmd *cobra.Command, file string) (backupKeys, error) {
@@ -79,11 +78,27 @@ func (k backupKeys) compare(signer *model.BackupSigner) error {
 		return nil
 	case signer.ServiceKey == "":
 		return command.Unverified(errors.New("the server is too old to say who has signed the backup: run synod backup verify with the store's address"))
-	case !slices.ContainsFunc(k.list, func(id trusted.Identity) bool { return id.Fingerprint() == signer.ServiceKey }):
-		return k.refusal(fmt.Errorf("%w: the key %.64q has signed it", backup.ErrUnexpected, signer.ServiceKey))
+	case !k.list.HasKey(signer.ServiceKey):
+		err := k.coveredByEarlier(signer)
+		if err != nil {
+			return k.refusal(fmt.Errorf("%w: %w", backup.ErrUnexpected, err))
+		}
 	}
 	signer.Trusted = &signer.ServiceKey
 	return nil
+}
+
+// coveredByEarlier checks that the signer is an earlier key, which counts for the backup's last transaction.
+func (k backupKeys) coveredByEarlier(signer *model.BackupSigner) error {
+	key, found := k.earlier(signer.ServiceKey)
+	if !found {
+		return fmt.Errorf("the key %.64q has signed it", signer.ServiceKey)
+	}
+	last, err := synod.ParseTxID(signer.SignedUpTo)
+	if err != nil {
+		return errors.New("an earlier key has signed it, and the server does not say up to which transaction: run synod backup verify")
+	}
+	return key.Covers(last)
 }
 
 // refusal explains an error that wraps backup.ErrUnexpected.
@@ -98,8 +113,9 @@ func (k backupKeys) refusal(err error) error {
 	if k.source != "" {
 		err = fmt.Errorf("%w. The trusted certificate is that in %s, with the key %.300s", err, k.source, k.list)
 	}
-	return hint.Add(command.Unverified(err), "if the service was recovered or restored, pass all its certificates in one file to --service-cert: "+
-		"synod identity history NETWORK --out FILE writes it. Otherwise the certificate is another network's, or the backup was replaced")
+	return hint.Add(command.Unverified(err), "if the service was recovered or restored, pass your own copy of its certificate from the time of the backup. "+
+		"If the recovery has kept all of the backup, you can also pass the file from synod identity history NETWORK --service-cert PRESENT_CERT --out FILE. "+
+		"Otherwise the certificate is another network's, or the backup was replaced")
 }
 
 // explain gives the error of a verification its exit code and its hint.

@@ -199,15 +199,20 @@ func (v *backupVerifier) run(ctx context.Context, verify func() (*backup.Check, 
 func (v *backupVerifier) printBackup(files int, size int64, key *string) {
 	w := v.printer.Out
 	_, _ = fmt.Fprintf(w, "backup    %s, %d bytes\n", command.Counted(files, "file"), size)
-	if key != nil {
-		_, _ = fmt.Fprintf(w, "trust     from %s\n", cmp.Or(v.keys.source, "the server's record of the network"))
+	if key == nil {
+		return
 	}
+	source := cmp.Or(v.keys.source, "the server's record of the network")
+	_, isEarlier := v.keys.earlier(*key)
+	if isEarlier {
+		source += ", for a key from before a recovery"
+	}
+	_, _ = fmt.Fprintf(w, "trust     from %s\n", source)
 }
 
 // printServerCheck compares the server's result with the user's keys, and prints it.
 func (v *backupVerifier) printServerCheck(found model.BackupCheck) error {
 	if v.keys.file != nil {
-		v.keys.addEarlier(found.SignedUpTo)
 		found.Warnings = append(found.Warnings, "the server has not compared the backup with the transaction that the trust file records")
 	}
 	err := v.keys.compare(&found.BackupSigner)

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 
 	"synod"
 	"synod/internal/crypto/trusted"
@@ -26,6 +27,7 @@ var (
 // Options say what a verification trusts. The zero value refuses every backup.
 type Options struct {
 	// Trusted are the keys of which one must have signed the end of the ledger. They never come from the store.
+	// An earlier key that one of them endorses counts too, for the transactions that the recovery has kept.
 	Trusted trusted.List
 	// TrustFile verifies the ledger in the place of Trusted, if it is set.
 	TrustFile *ledgercheck.TrustFile
@@ -118,7 +120,7 @@ func (m *Manifest) verifyIn(ctx context.Context, st Store, dir string, files []F
 
 // verifyLedger copies files to dir, and verifies the ledger files among them.
 func (m *Manifest) verifyLedger(ctx context.Context, st Store, dir string, files []File, from *ledgercheck.Checkpoint, o Options) (*ledgercheck.Report, error) {
-	verify := ledgercheck.Trusting(o.Trusted)
+	verify := ledgercheck.TrustingEarlier(o.Trusted)
 	if o.TrustFile != nil {
 		verify = o.TrustFile.Verify
 	} else if len(o.Trusted) == 0 {
@@ -168,7 +170,10 @@ func (m *Manifest) compareService(found *Check, o Options) error {
 	difference := fmt.Sprintf("the manifest names the key %s, but %s has signed the ledger", named.Fingerprint(), found.Service().KeyID)
 	// The continuous backup of a recovered service begins with the files of the previous one.
 	_, namedIsTrusted := o.Trusted.Match(named.Certificate())
-	if namedIsTrusted || (found.Trusted == nil && m.Continuous) {
+	namedIsEndorsed := slices.ContainsFunc(ledgercheck.EarlierOf(o.Trusted), func(key trusted.Earlier) bool {
+		return key.Fingerprint() == named.Fingerprint()
+	})
+	if namedIsTrusted || namedIsEndorsed || (found.Trusted == nil && m.Continuous) {
 		found.Warnings = append(found.Warnings, difference+": the backup was made during a recovery, or its files were replaced")
 		return nil
 	}

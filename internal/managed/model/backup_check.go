@@ -2,15 +2,15 @@ package model
 
 // BackupCheck is the result of verifying a backup.
 type BackupCheck struct {
-	Files      int    `json:"files"`
-	SizeBytes  int64  `json:"sizeBytes"`
-	Entries    uint64 `json:"entries"`
-	SignedUpTo string `json:"signedUpTo"` // a transaction ID
+	Files     int    `json:"files"`
+	SizeBytes int64  `json:"sizeBytes"`
+	Entries   uint64 `json:"entries"`
 	BackupSigner
 }
 
 // BackupSigner says who has signed the ledger of a backup.
 type BackupSigner struct {
+	SignedUpTo string `json:"signedUpTo"`           // a transaction ID. A server of 0.6.0 names none in a RehearsalResult
 	ServiceKey string `json:"serviceKey,omitempty"` // the fingerprint of the key that has signed
 	// Trusted is ServiceKey if the server's records of networks have that key. If it is nil, the backup is only consistent.
 	Trusted *string `json:"trusted"`

@@ -16,5 +16,5 @@
 // Nodes do not link it.
 //
 // Reading order: verify.go, report.go, read.go, cose.go, files.go, workers.go, visit.go, part.go, checkpoint.go, save.go,
-// pruned.go, kept.go.
+// pruned.go, kept.go, earlier.go.
 package ledgercheck

@@ -50,10 +50,11 @@ func (d *reader) saveProgress() error {
 	if err != nil {
 		return err
 	}
-	// The demands of a trust file are known to be met only at the end, and pruned files only at their record.
+	// A trust file's demands and an earlier key's limit are known to be met only at the end, and pruned files only at their record.
+	onlyAtEnd := d.options.demands != nil || len(d.options.earlier) > 0
 	good := d.signatures.good
 	_, unproven := d.provePruned()
-	if good == nil || good.check.TxID.SeqNo < next.Through.SeqNo || d.options.demands != nil || unproven != nil {
+	if good == nil || good.check.TxID.SeqNo < next.Through.SeqNo || onlyAtEnd || unproven != nil {
 		next.markUnconfirmed(from)
 	}
 	return d.options.Save(&next)

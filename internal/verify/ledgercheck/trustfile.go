@@ -35,13 +35,9 @@ func (t TrustFile) Verify(ctx context.Context, o Options, dirs ...string) (*Repo
 	}
 	o.demands = want
 	if len(t.Pins) == 0 {
-		o.demands.earlier = service.Earlier()
+		o.earlier = service.Earlier()
 	}
-	keys := trusted.List{service}
-	for _, earlier := range o.demands.earlier {
-		keys = append(keys, trusted.FromCertificate(earlier.Certificate()))
-	}
-	return run(ctx, keys, o, dirs)
+	return run(ctx, withEarlier(trusted.List{service}, o.earlier), o, dirs)
 }
 
 // Service returns the newest identity that the Successions prove, with its earlier keys.
@@ -83,10 +79,9 @@ func (t TrustFile) follow() (trusted.Identity, *demands, error) {
 
 // demands are what a trust file asks of a ledger besides a signature by one of the keys.
 type demands struct {
-	chain   *succession.Chain
-	earlier []trusted.Earlier
-	floor   *receipt.SignedRoot
-	opened  *receipt.SignedRoot // the root in the newest succession, or else the floor
+	chain  *succession.Chain
+	floor  *receipt.SignedRoot
+	opened *receipt.SignedRoot // the root in the newest succession, or else the floor
 }
 
 // compareRoots is called before an entry is added, because a signature's root covers the entries before it.
@@ -114,15 +109,6 @@ func (d *reader) meetsDemands() error {
 	err := d.lastKeyFollows()
 	if err != nil || r.Trusted == nil { // sameService refuses a ledger that no trusted key has signed
 		return err
-	}
-	for _, earlier := range want.earlier {
-		if earlier.Fingerprint() != *r.Trusted {
-			continue
-		}
-		err := earlier.Covers(r.Good)
-		if err != nil {
-			return &Mismatch{err.Error(), "these files are of the service before the recovery: get the ledger of the recovered one"}
-		}
 	}
 	if d.lacks != nil && d.lacks.TxID.SeqNo <= r.Good.SeqNo {
 		return &Mismatch{

@@ -51,6 +51,8 @@ type Options struct {
 	// TrustFile.Verify sets these.
 	demands     *demands
 	successions *Successions
+	// earlier are those of the trusted keys that count only for some transactions.
+	earlier []trusted.Earlier
 }
 
 // Verify verifies that one of the trusted identities has signed the ledger in the directories.
@@ -94,7 +96,10 @@ func run(ctx context.Context, keys trusted.List, o Options, dirs []string) (*Rep
 		return run(ctx, keys, o, dirs)
 	}
 	// A damaged ledger is visited up to its fault, so that part must meet a trust file's demands too.
-	unmet := d.meetsDemands()
+	unmet := d.endWasKept()
+	if unmet == nil {
+		unmet = d.meetsDemands()
+	}
 	pruned, unproven := d.provePruned()
 	d.report.Pruned = pruned
 	if o.MoreFiles {

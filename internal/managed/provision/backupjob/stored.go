@@ -42,7 +42,7 @@ func (r *Runner) VerifyBackup(ctx context.Context, b model.BackupRecord, service
 	if err != nil {
 		return nil, storeError(backup.SuggestVersion(ctx, st, b.Share, err))
 	}
-	return &model.BackupCheck{Files: found.Files, SizeBytes: found.Bytes, Entries: found.Entries, SignedUpTo: found.Good.String(), BackupSigner: signerOf(found)}, nil
+	return &model.BackupCheck{Files: found.Files, SizeBytes: found.Bytes, Entries: found.Entries, BackupSigner: signerOf(found)}, nil
 }
 
 // DeleteBackup deletes a backup that Find has returned. It continues if the client goes away: without its

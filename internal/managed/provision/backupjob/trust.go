@@ -138,7 +138,7 @@ func (r *Runner) verify(ctx context.Context, st backup.Store, from model.Restore
 
 // signerOf tells clients who has signed a backup.
 func signerOf(found *backup.Check) model.BackupSigner {
-	signer := model.BackupSigner{ServiceKey: found.Service().KeyID, Trusted: found.Trusted, Warnings: found.Warnings}
+	signer := model.BackupSigner{SignedUpTo: found.Good.String(), ServiceKey: found.Service().KeyID, Trusted: found.Trusted, Warnings: found.Warnings}
 	if !found.Contains.IsZero() {
 		signer.Recorded = found.Contains.String()
 	}
