@@ -44,6 +44,7 @@ type player struct {
 	ledger       atomic.Pointer[fakeledger.Ledger]
 	names        *strings.Replacer
 	warnings     *output // the client's
+	version      string  // for /node/version, or ""
 
 	mu        sync.Mutex
 	responses map[string][]response // by path
@@ -51,8 +52,8 @@ type player struct {
 	needsSync bool
 }
 
-func newPlayer(t *testing.T, start, other *fakeledger.Ledger, warnings *output) *player {
-	p := &player{t: t, start: start, other: other, warnings: warnings}
+func newPlayer(t *testing.T, start, other *fakeledger.Ledger, warnings *output, version string) *player {
+	p := &player{t: t, start: start, other: other, warnings: warnings, version: version}
 	p.ledger.Store(start.Copy())
 	p.Server = serveAs(t, p, p.ledger.Load)
 	forbidden := http.HandlerFunc(func(http.ResponseWriter, *http.Request) { t.Error("a request has left the service") })
@@ -143,6 +144,10 @@ func (p *player) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 
 func (p *player) respond(r *http.Request, step response) *httptest.ResponseRecorder {
 	out := httptest.NewRecorder()
+	if r.URL.Path == "/node/version" && p.version != "" {
+		fmt.Fprintf(out.Body, `{"ccf_version":%q}`, p.version)
+		return out
+	}
 	if step.Run {
 		p.ledger.Load().ServeHTTP(out, r)
 	}

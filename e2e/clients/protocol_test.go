@@ -27,6 +27,7 @@ type scenario struct {
 	Path      string  `json:"path"`   // /app/write, or /app/read
 	Claims    *string `json:"claims"`
 	TimeoutMS int     `json:"timeout_ms"`
+	Version   string  `json:"version"` // that the node reports; without one, it has no /node/version
 	// Pin lists the certificates in the pinned file: "own", the default, and "other".
 	Pin []string `json:"pin"`
 	// StateClaimsPin begins with a state of the node's service that lists "other" as an earlier key.
@@ -60,7 +61,7 @@ func TestProtocol(t *testing.T) {
 					if name == "proxy" && s.Claims != nil {
 						continue // it takes no claims, but returns their digest
 					}
-					t.Run(s.Name, func(t *testing.T) { s.run(t, c, newPlayer(t, own, other, log)) })
+					t.Run(s.Name, func(t *testing.T) { s.run(t, c, newPlayer(t, own, other, log, s.Version)) })
 				}
 			})
 		})

@@ -217,7 +217,7 @@ class SharedStateFiles(Case):
             self.connect(policy=b"{}")
         state = verifier.call_args.args[0]["state"]
         self.assertEqual(state["service_certificate"], certificate + members_at(3))
-        self.assertEqual(set(state), {"version", "service_certificate", "previous", "hardware", "root"})  # 0.4.0 refuses others
+        self.assertEqual(set(state), {"version", "service_certificate", "previous", "hardware", "root"})  # 0.6.0 refuses others
 
     def test_an_optional_request_is_not_repeated(self) -> None:
         self.liar.lies["/node/watch"] = lambda *_: refusal(503, "ServiceUnavailable")

@@ -308,6 +308,21 @@ class Histories(Case):
         kept = fetch(2, cose_of=2)
         self.assertEqual(synod_client.Receipt.parse(kept.to_json(), new.pem), kept)
 
+    def test_an_old_node_gets_reads_and_writes_only_after_its_upgrade(self) -> None:
+        service = self.connect()
+        busy = says(refusal(503, "NodeBusy", {"retry-after": "0"}))
+        old = says(Response(200, {"ccf_version": "synod-0.5.0"}))
+        new = says(Response(200, {"ccf_version": "synod-0.10.0"}))
+        self.liar.lies["/node/version"] = first(lost, busy, old, new)
+        error = self.fails(ConnectError, "unsupported", service.write, "/app/write")
+        self.assertRegex(str(error), '"synod-0.5.0".* upgrade the service to 0.6.0 first')
+        service.read("/app/read")
+        self.assertEqual(self.liar.seen("/app/write"), [])
+        with ThreadPoolExecutor() as pool:
+            list(pool.map(service.write, ["/app/write"] * 2))
+        self.assertEqual(len(self.liar.seen("/app/write")), 2)
+        self.assertEqual(len(self.liar.seen("/node/version")), 4)
+
     def test_state_files(self) -> None:
         self.connect()
         good = self.file.read_text()

@@ -203,7 +203,7 @@ async function callUntil(signal: AbortSignal, caller: Caller, c: Call): Promise<
     result = await session.retrying(
       { signal, timeout: Infinity },
       async attempt => {
-        await session.ready(attempt.signal)
+        await (reads ? session.ready(attempt.signal) : session.readyToWrite(attempt))
         done ??= await send(attempt)
         const proven = new Result(done.reply, await receiptOf(caller, c, done.reply, done.since, attempt))
         // A key that the caller has chosen can have made its write at any time.

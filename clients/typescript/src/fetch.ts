@@ -21,6 +21,7 @@ export function fetchTransport(): Transport {
   const prober = new Prober(probe)
   return {
     readsHaveNoBody: true,
+    hidesRefusals: true,
     prober,
     async send(url, { method = 'GET', headers, body }, signal, watch) {
       watch?.(() => anyNode)

@@ -38,6 +38,8 @@ export interface Transport {
   ended?(): number
   /** Browsers send no body with GET or HEAD. */
   readsHaveNoBody?: boolean
+  /** In a browser, a gateway's refusal without CORS headers looks like a failed connection. */
+  hidesRefusals?: boolean
 }
 
 /** A transport that has no credentials and trusts no certificate, but notices when it changes. */
@@ -47,7 +49,7 @@ export interface Probe extends Transport {
 }
 
 /**
- * Throws if a response names another request. Nodes of 0.3.0 and older name none. The message shows neither key,
+ * Throws if a response names another request. A gateway's own response names none. The message shows neither key,
  * because a key can be enough to get a response again.
  */
 export function checkRequestKey(sent: Outgoing['headers'], received: Headers): void {

@@ -12,6 +12,7 @@ import {
 } from './http.js'
 import type { OutageLog } from './log.js'
 import { exchangeWatched } from './probe.js'
+import { ReleaseCheck } from './release.js'
 import { parseProof, parseRoot, type SignedRoot, signerOf, sizeOf, verifyConsistency, verifyRoot } from './root.js'
 import { Again, backOff, busyPause, join } from './retry.js'
 import type { Identity, State, Accepted } from './state.js'
@@ -31,6 +32,8 @@ export interface Setup {
   timeout: number
   state?: State
   log?: OutageLog
+  /** Lets short sessions with one service share one request for its version. */
+  release?: ReleaseCheck
   save?(state: State): Promise<void>
   /** `linked` says that this session has checked the state, and has not just loaded it. */
   checkTrust(node: URL, state: State | undefined, signal: AbortSignal, linked: boolean): Promise<Accepted>
@@ -70,6 +73,7 @@ export class Session {
   readonly #closing = new AbortController()
   readonly #prefixes = new Set<string>() // recent roots that the newest is known to extend
   readonly #waiting = new Map<string, { root: SignedRoot; channel: Channel }>() // verified, but not yet compared
+  readonly #release: ReleaseCheck
   #turn?: Promise<void>
   #ended?: Error
   #node = 0
@@ -82,6 +86,7 @@ export class Session {
 
   constructor(readonly setup: Setup) {
     if (setup.state) this.state = setup.state
+    this.#release = setup.release ?? new ReleaseCheck()
   }
 
   get node(): URL {
@@ -181,6 +186,14 @@ export class Session {
     this.check()
   }
 
+  /** Does the same as `ready`, and refuses a node whose release is too old. */
+  async readyToWrite({ node, signal }: Attempt): Promise<void> {
+    await this.ready(signal)
+    if (this.#release.passed) return
+    await this.#release.run(this.channel.transport, node, signal)
+    await this.ready(signal) // a connection may have ended meanwhile
+  }
+
   /** A pool replaces a closed connection without a failure. That would hide a restart from an old disk. */
   #isSynced(): boolean {
     return isRecent(this.#syncedAt, syncAge) && this.#endedAtSync === this.channel.transport.ended?.()
@@ -254,7 +267,7 @@ export class Session {
     if (reply.status === 404 && !headers) {
       throw new ConnectionError(
         'unsupported',
-        `${attempt.node.origin} has no /node/root. The service must run a newer Synod than 0.2.0`,
+        `${attempt.node.origin} has no /node/root, so its history cannot be verified: it is CCF, or its release of Synod is too old`,
       )
     }
     if (reply.status !== 200) throw later(reply)
@@ -385,7 +398,7 @@ export class Session {
     return proof
   }
 
-  /** Fetches the proofs from several sizes to a larger one. Nodes up to 0.4.0 send only the first. */
+  /** Fetches the proofs from several sizes to a larger one. */
   async #proofs(channel: Channel, sizes: bigint[], to: bigint, attempt: Attempt): Promise<Map<bigint, string[]>> {
     const proofs = new Map<bigint, string[]>()
     if (sizes.length === 0) return proofs

@@ -30,7 +30,7 @@ function untilRetry(lie) {
   return [{ signal: deadline.signal }, inTurn(lie, () => deadline.abort())]
 }
 
-test('a write returns a verified receipt, and needs one request', async t => {
+test('a write returns a verified receipt, and only the first needs a second request', async t => {
   const { mock, client } = await open(t)
   mock.requests.length = 0
   const result = await client.write('/app/write', 'hello', { claims: 'hello' })
@@ -39,7 +39,25 @@ test('a write returns a verified receipt, and needs one request', async t => {
   assert.equal((await verifyCoseReceipt(result.receipt.bytes, trust)).transactionId, result.transactionId)
   assert.equal(client.state.root.root, mock.ledger.root().root)
   assert.equal(client.fingerprint, service.fingerprint)
-  assert.equal(mock.requests.length, 1)
+  await client.write('/app/write')
+  assert.deepEqual(
+    mock.requests.map(r => r.path),
+    ['/node/version', '/app/write', '/app/write'],
+  )
+})
+
+const running = version => () => ({ body: { ccf_version: version } })
+
+test('an old node gets reads, and writes only after its upgrade', async t => {
+  const { mock, client } = await open(t)
+  const busy = () => failure(503, 'NodeBusy', { 'retry-after': '0' })
+  mock.lies['/node/version'] = inTurn(drop, busy, running('synod-0.5.0'), running('synod-0.10.0'))
+  const message = /"synod-0.5.0".* upgrade the service to 0.6.0 first/
+  await assert.rejects(client.write('/app/write'), { name: 'ConnectionError', kind: 'unsupported', message })
+  await client.read('/app/read')
+  assert.equal(mock.sent('/app/write').length, 0)
+  await Promise.all([client.write('/app/write'), client.write('/app/write')])
+  assert.equal(mock.sent('/node/version').length, 4)
 })
 
 test('receipt and proof are fetched if the response lacks them', async t => {

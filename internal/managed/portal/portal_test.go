@@ -292,8 +292,6 @@ func TestViewsHoldNoSecret(t *testing.T) {
 	s.want(http.StatusNotFound, "GET", "/portal/v1/arm/metrics", "", "Cookie", cookie)
 }
 
-// What passes to a node is what members sign and what anybody may read;
-// nothing of the session goes with it.
 func TestNodeProxyPassesNoWriteToAnOldNode(t *testing.T) {
 	s := newService(t, func(w http.ResponseWriter, r *http.Request) {
 		if r.Method != http.MethodGet {
@@ -310,6 +308,8 @@ func TestNodeProxyPassesNoWriteToAnOldNode(t *testing.T) {
 	}
 }
 
+// What passes to a node is what members sign and what anybody may read;
+// nothing of the session goes with it.
 func TestNodeProxyPassesNoSessionData(t *testing.T) {
 	s := newService(t, func(w http.ResponseWriter, r *http.Request) {
 		if strings.HasSuffix(r.URL.Path, "/absent") {

@@ -109,13 +109,23 @@ test('the refusal of a first attempt is a response', async () => {
   expect([(await write()).status, (await write()).status]).toEqual([401, 401])
 })
 
-test('a node of 0.2.0 gets each request a single time', async () => {
+test('an old node gets reads, and writes only after its upgrade', async () => {
+  const running = (version: string) => () => ({ body: { ccf_version: version } })
+  node.lies['/node/version'] = inTurn(running('synod-0.5.0'), running('synod-0.6.0'))
+  const asked = asksBeforeUnload()
+  await expect(write()).rejects.toThrow(/^the node runs "synod-0.5.0".* upgrade the service to 0.6.0 first/)
+  expect(asksBeforeUnload()).toBe(asked)
+  const read = { method: 'GET', target: '/app/read', headers: [], body: utf8('') }
+  expect((await callOnce({ name: network, status: {} }, read)).status).toBe(200)
+  expect(node.sent('/app/write')).toEqual([])
+  await write()
+  await write()
+  expect(node.ledger.keys.size).toBe(2)
+  expect(node.sent('/node/version').length).toBe(2)
+})
+
+test('a node without signed roots gets no write', async () => {
   node.lies['/node/root'] = () => failure(404, 'ResourceNotFound')
-  node.lies['/app/write'] = inTurn(
-    () => undefined,
-    () => ({ headers: { 'x-synod-status': 'Committed', 'x-synod-receipt': '{}' } }),
-  )
-  await expect(write()).rejects.toThrow('too old to recognise a retry')
-  expect((await write()).receipt?.format).toBe('json')
-  expect(sent('x-synod-wait')).toEqual(['receipt', 'receipt'])
+  await expect(write()).rejects.toThrow('its release of Synod is too old')
+  expect(node.sent('/app/write')).toEqual([])
 })

@@ -1,11 +1,12 @@
 // Calls that run once, however often they are sent. The protocol is that of clients/typescript: it retries, waits
 // for the commit and verifies the receipt. This file adds a transport, and recognises a user's own retry.
 import { call as callByProtocol, Result } from '../../../clients/typescript/src/call'
-import { CommitError, ConnectionError, RequestError, messageOf } from '../../../clients/typescript/src/errors'
+import { CommitError, RequestError, messageOf } from '../../../clients/typescript/src/errors'
 import { checkRequestKey, type Transport } from '../../../clients/typescript/src/http'
+import { ReleaseCheck } from '../../../clients/typescript/src/release'
 import { Again } from '../../../clients/typescript/src/retry'
 import { sizeOf } from '../../../clients/typescript/src/root'
-import { Session } from '../../../clients/typescript/src/session'
+import { Session, unreachable } from '../../../clients/typescript/src/session'
 import { Problem } from '../api/http'
 import { base64, utf8, type Bytes } from '../crypto/bytes'
 import type { Held } from '../crypto/keys'
@@ -57,16 +58,25 @@ async function* chunksOf(body: Bytes) {
   yield body
 }
 
-async function openSession(n: Address, transport: Transport): Promise<Session> {
+// Each call has a session of its own, but a page asks for the version of a service only once.
+const releases = new Map<string, ReleaseCheck>() // by network and pinned certificate
+
+async function openSession(n: Address, transport: Transport, writes: boolean): Promise<Session> {
   const pin = await ownPin(n.name)
   if (!pin) throw new Error('Nothing was sent: this browser has not pinned the service’s identity.')
+  const service = `${n.name.toLowerCase()} ${pin.certificate}`
+  const release = releases.get(service) ?? new ReleaseCheck()
+  releases.set(service, release)
   const session = new Session({
+    release,
     nodes: [new URL('https://node')], // the managed service chooses the node
     timeout: TIMEOUT,
     dial: () => transport,
     checkTrust: async () => ({ service_certificate: pin.certificate, previous: [], hardware: false }),
   })
   await session.open({})
+  // The call would also refuse an old node. But from then on, this page takes the request as possibly sent.
+  if (writes) await session.retrying({}, attempt => session.readyToWrite(attempt), unreachable)
   return session
 }
 
@@ -102,12 +112,9 @@ export async function callOnce(n: Address, c: Call, key?: Held, payload = c.body
   const tunnels = new Tunnels(n, key)
   let session: Session
   try {
-    session = await openSession(n, tunnels)
+    session = await openSession(n, tunnels, writes)
   } catch (error) {
-    if (write.retrySince !== undefined) throw unknownOutcome(error)
-    if (!(error instanceof ConnectionError && error.kind === 'unsupported')) throw error
-    unsettled.delete(name)
-    return callOldService(n, c, key)
+    throw write.retrySince === undefined ? error : unknownOutcome(error)
   }
   const options = writes ? { idempotencyKey: write.idempotencyKey, retrySince: write.retrySince } : undefined
   write.retrySince ??= `${sizeOf(session.state.root)}`
@@ -142,18 +149,4 @@ export async function callWithoutRetry(n: Address, c: Call, key?: Held): Promise
   const response = await call(n, { ...c, headers: [['x-synod-wait', 'receipt'], ...c.headers] }, key)
   const { 'x-synod-receipt': receipt, ...headers } = response.headers
   return { ...response, headers, receipt: receipt ? { format: 'json', bytes: utf8(receipt) } : undefined }
-}
-
-// Nodes of 0.2.0 and older ignore idempotency keys, so nothing may be repeated. The node itself has said that it is
-// one: the managed service cannot cause this.
-async function callOldService(n: Address, c: Call, key?: Held): Promise<Outcome> {
-  try {
-    const outcome = await callWithoutRetry(n, c, key)
-    const status = outcome.headers['x-synod-status'] ?? 'Committed'
-    if (status !== 'Committed') throw new Error(`The transaction is ${plain(status)}.`)
-    return outcome
-  } catch (cause) {
-    const advice = 'This service is too old to recognise a retry. Look at its state before you send the request again.'
-    throw new Error(`${messageOf(cause)} ${advice}`, { cause })
-  }
 }

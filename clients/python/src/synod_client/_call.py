@@ -63,6 +63,8 @@ class Call:
 
     async def _attempt(self, node: Node) -> Result:
         credentials = await self.credentials()
+        if self.method not in ("GET", "HEAD"):
+            await self.session.check_release(node)
         self._since = self.session.history.size
         if not self.may_have_run:
             self.first_size = self._since

@@ -214,7 +214,7 @@ async def _newest(get: Get, since: int, identity: State, headers: Mapping[str, s
     result = await get(f"/node/root?since={since}" if since else "/node/root", headers)
     if result.status == 404:
         raise ConnectError(
-            "the service has no /node/root, so its history cannot be verified: it is CCF, or Synod 0.2.0 or older", "unsupported"
+            "the service has no /node/root, so its history cannot be verified: it is CCF, or its release of Synod is too old", "unsupported"
         )
     if result.status != 200:
         raise Refused(result)
@@ -235,7 +235,7 @@ async def fetch_proof(get: Get, a: SignedRoot, b: SignedRoot) -> Sequence[bytes]
 
 
 async def _fetch_proofs(get: Get, sizes: Sequence[int], to: int) -> dict[int, Sequence[bytes]]:
-    """Returns the proofs from several sizes to a larger one, as far as they can be read. Nodes up to 0.4.0 send only the first."""
+    """Returns the proofs from several sizes to a larger one, as far as they can be read."""
     proofs: dict[int, Sequence[bytes]] = {}
     if not sizes:
         return proofs

@@ -214,7 +214,7 @@ def _on_new_connection(connected: Callable[[], Awaitable[None]] | None) -> Trace
 
 
 def _check_request_key(response: httpx.Response, key: str) -> None:
-    """Refuses a response that names another request. Nodes of 0.3.0 and older name none.
+    """Refuses a response that names another request. A gateway's own response names none.
 
     The body stays unread, so the pool drops the connection. The message shows no key, because a key can be enough to get a response again.
     """

@@ -9,7 +9,7 @@ from typing import Any, TypeVar
 
 import httpx
 
-from . import _tls
+from . import _release, _tls
 from ._attempt import Deadline, TooLarge, Unavailable, Unproven, Unverified
 from ._history import History
 from ._http import Connections, Request
@@ -53,6 +53,7 @@ class Session:
         self._checking = runtime.semaphore(1)  # one call checks, and the others wait for its verdict
         self._calls = runtime.semaphore(runtime.calls_max)
         self._closed = False
+        self._new_enough = False  # a refusal is not remembered, because the node may be upgraded
         self._pools: dict[str, Connections] = {}  # by service certificate; other calls may still use an old one
         self._probers: dict[str, Prober] = {}  # the same
         self._next = 0  # index of the URL to use
@@ -91,6 +92,24 @@ class Session:
             raise
         if time.time() >= self._trust_until:
             raise Unavailable("the service must be checked again", routine=True)
+
+    async def check_release(self, node: Node) -> None:
+        """Comes before each write, and refuses a node whose release is too old. Concurrent calls share one request."""
+        if self._new_enough:
+            return
+        acquired = await self._checking.acquire(node.deadline.left())
+        if not acquired:
+            raise Unavailable("another call is still checking the service", routine=True)
+        try:
+            if not self._new_enough:
+                request = Request("GET", node.url.join("/node/version"), node.deadline, connected=lambda: self.reconnected(node))
+                _release.refuse_if_old(await node.connections.send(request))
+                self._new_enough = True
+        except Unavailable as error:
+            error.sent = False  # the caller's request is not
+            raise
+        finally:
+            self._checking.release()
 
     async def in_turn(self, deadline: Deadline, call: Callable[[], Awaitable[T]]) -> T:
         """Runs a call as soon as fewer than the runtime's maximum are running."""
