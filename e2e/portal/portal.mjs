@@ -87,7 +87,7 @@ try {
   const rules = see('group', { name: 'Constitution' })
   await k.choose(rules, /^Your own/)
   await page.getByLabel('Constitution file').setInputFiles({ name: 'actions.js', mimeType: 'text/javascript', buffer: Buffer.from([0x4a, 0xf6, 0x72]) })
-  await page.getByText('Line 1, column 2 is not UTF-8.').waitFor()
+  await page.getByText('The file is not UTF-8.').waitFor()
   assert.ok(await button('Create network').isDisabled(), 'a refused constitution is not the default')
   await k.choose(rules, /^Managed/)
   await seen('wizard-options')

@@ -48,11 +48,17 @@ export function digestOf(text: unknown): Bytes {
 export function textOf(content: Content): string {
   if (typeof content === 'string') return content.replace(/^\ufeff+/, '')
   const encoding = { fffe: 'utf-16le', feff: 'utf-16be' }[hex(content.subarray(0, 2))] ?? 'utf-8'
+  let text: string
   try {
-    return textOf(new TextDecoder(encoding, { fatal: true }).decode(content))
+    text = new TextDecoder(encoding, { fatal: true }).decode(content)
   } catch {
     throw new Error('the text is neither UTF-8 nor UTF-16: save it as UTF-8')
   }
+  // Only the start counts, because a PEM file from a program in C can end with a NUL.
+  if (text.slice(0, 2).includes('\0')) {
+    throw new Error('the text is binary, UTF-32, or UTF-16 without a byte-order mark: save it as UTF-8')
+  }
+  return textOf(text)
 }
 
 export const encodePEM = (type: string, bytes: Uint8Array): string =>

@@ -1,6 +1,7 @@
 """Strict readers of text and JSON. Each raises ValueError."""
 
 import base64
+import codecs
 import json
 import os
 import re
@@ -47,10 +48,14 @@ def text(data: bytes | str, most: int = SIZE_MAX) -> str:
     """Decodes a file as editors and PowerShell save it."""
     if isinstance(data, str):
         data = data.encode()
+    encoding = "utf-16" if data.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE)) else "utf-8"
     try:
-        return bounded(data, most).decode("utf-16" if data[:2] in (b"\xff\xfe", b"\xfe\xff") else "utf-8").lstrip("\ufeff")
+        decoded = bounded(data, most).decode(encoding)
     except UnicodeError:
         raise ValueError("it is not text in UTF-8 or UTF-16") from None
+    if "\0" in decoded[:2]:  # only the start counts, because a PEM file from a program in C can end with a NUL
+        raise ValueError("it is binary, UTF-32, or UTF-16 without a byte-order mark: save it as UTF-8")
+    return decoded.lstrip("\ufeff")
 
 
 def _unique(pairs: list[tuple[str, Any]]) -> dict[str, Any]:
