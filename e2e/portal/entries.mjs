@@ -96,7 +96,7 @@ async function appendTwice() {
   assert.equal(await field('The contents').innerText(), shown)
   await look(me, 'entry')
   const receipt = await save('Download receipt', 'receipt.json')
-  assert.deepEqual(Object.keys(JSON.parse(receipt)), ['applicationClaims', 'receipt', 'state', 'transactionId']) // all that 0.3.0 reads
+  assert.deepEqual(Object.keys(JSON.parse(receipt)), ['applicationClaims', 'receipt', 'state', 'transactionId']) // no metadata
   await button('Close').click()
   return receipt
 }

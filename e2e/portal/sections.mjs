@@ -4,8 +4,8 @@ import { kept } from './browser.mjs'
 import { keyboard } from './keyboard.mjs'
 import { goTo, tabOf } from './navigation.mjs'
 
-// The entries of the side bar of 0.3.0, with their addresses.
-const released = {
+// The pages of a network, with their addresses.
+const pages = {
   Application: 'app', Console: 'console', Requests: 'requests', Metrics: 'metrics', Logs: 'logs', Nodes: 'nodes', Incidents: 'incidents',
   Proposals: 'proposals', Members: 'members', 'Users and tokens': 'access', Ledger: 'ledger', Tables: 'tables', Backups: 'backups',
   Recovery: 'recovery', Settings: 'settings', Upgrades: 'upgrades',
@@ -16,7 +16,7 @@ const heading = (page, name) => page.getByRole('heading', { level: 1, name, exac
 export async function findEveryPage({ page }, network) {
   const sections = page.getByRole('navigation', { name: 'Sections' }).locator('> ul > li')
   assert.equal(await sections.count(), 9)
-  for (const [name, at] of Object.entries(released)) {
+  for (const [name, at] of Object.entries(pages)) {
     await goTo(page, name)
     await heading(page, name).waitFor()
     assert.equal(page.url().split('?')[0], `${network}/${at}`)
@@ -25,7 +25,7 @@ export async function findEveryPage({ page }, network) {
   await page.keyboard.press('Control+k')
   await page.getByRole('option').first().waitFor()
   const offered = await page.getByRole('option').locator('span:first-child').allInnerTexts()
-  assert.deepEqual(Object.keys(released).filter(name => !offered.includes(name)), [])
+  assert.deepEqual(Object.keys(pages).filter(name => !offered.includes(name)), [])
   await page.getByRole('dialog').getByRole('combobox').fill('recovery')
   await page.keyboard.press('Enter')
   await heading(page, 'Recovery').waitFor()

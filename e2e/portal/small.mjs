@@ -119,7 +119,7 @@ async function swappedKeyShows() {
   const heard = await codeAt(bob.page)
   const printed = JSON.parse(synod('member', 'check-code', '--as', 'vault', '-o', 'json'))
   assert.equal(heard, printed.checkWords)
-  assert.equal(await bob.page.locator('.check-code').innerText(), printed.checkCode, 'a member with release 0.5.0 can compare')
+  assert.equal(await bob.page.locator('.check-code').innerText(), printed.checkCode, 'a member who has only digits can compare')
   await bob.kept('invite-hsm-accepted')
   assert.notEqual(await codeAt(me.front(dialog)), heard)
   assert.deepEqual(bob.faults(), [])

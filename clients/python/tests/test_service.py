@@ -330,6 +330,9 @@ class Histories(Case):
             self.file.write_text(good.replace("\n", "\r\n"), encoding)
             self.connect()
         self.fails(StateError, "state", self.connect, service_certificate=Identity().pem)
+        for encoding in "utf-16-le", "utf-16-be", "utf-32":
+            self.file.write_text(good, encoding)
+            self.assertIn("without a byte-order mark", str(self.fails(StateError, "state", self.connect)))
         state = json.loads(good)
         for bad in "", good[:-9], json.dumps(state | {"version": 2}), json.dumps(state | {"root": state["root"] | {"root": "00" * 32}}):
             self.file.write_text(bad)

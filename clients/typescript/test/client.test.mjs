@@ -343,6 +343,8 @@ test('a damaged or foreign state is never a fresh start', async t => {
     await assert.rejects(connect(mock.url, { ...trust, state }), { stage: 'identity', kind: 'state' })
     assert.equal(readFileSync(state, 'utf8'), text)
   }
+  writeFileSync(state, saved, 'utf16le')
+  await assert.rejects(connect(mock.url, { ...trust, state }), { kind: 'state', message: /without a byte-order mark/ })
   writeFileSync(state, utf16(saved))
   await open(t, { state, serviceCertificate: utf16(service.cert) }, mock)
   await assert.rejects(connect(mock.url, { ...trust, state: join(state, 'below') }), { kind: 'state' })

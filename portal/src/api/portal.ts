@@ -159,7 +159,7 @@ export interface Proposal {
   proposerId: string
   proposalState: string
   ballotCount: number
-  ballotSubmitters?: string[] // nodes of 0.1.0 do not list them
+  ballotSubmitters?: string[] // missing if there are no ballots
   finalVotes?: Record<string, boolean>
   failure?: { reason: string }
   voteFailures?: Record<string, { reason: string }>

@@ -28,7 +28,7 @@ test('an application that is replaced after each request is read as one version'
   expect((await currentApp('bank')).files).toEqual({ 'v2.js': '// /v2.js' })
 })
 
-test('a node of an earlier release serves modules one by one', async () => {
+test('the modules of a very large application are read one by one', async () => {
   serve(false, () => '/a b.js')
   expect((await currentBundle('bank')).modules).toEqual({ '/a b.js': '// /a b.js' })
 })

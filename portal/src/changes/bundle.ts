@@ -75,7 +75,7 @@ interface Deployed {
 }
 
 // deployed reads the application in one request, so that an accepted proposal cannot mix two versions.
-// Only earlier releases and very large applications need one for each module.
+// Only a very large application needs one for each module.
 export async function deployed(n: string, node?: string): Promise<Deployed> {
   const get = async <T>(path: string) => (await api.node<T>(n, `gov/service/javascript-${path}`, node)).body
   const { endpoints, modules } = await get<Partial<Deployed>>('app?case=original&modules=true')
@@ -98,8 +98,7 @@ export async function currentBundle(n: string): Promise<Parts> {
   return { modules, endpoints: endpointsOf(bundle), list: listOf(bundle) }
 }
 
-// checkBundle returns the reasons why a bundle cannot run. application is the kind that the nodes
-// report; earlier releases report none.
+// checkBundle returns the reasons why a bundle cannot run. application is the kind that the nodes report.
 export function checkBundle(b: unknown, application?: string): string[] {
   if (application === 'native')
     return ['The nodes run a native application, so they cannot run a bundle. A proposal would have no effect.']

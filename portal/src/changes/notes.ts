@@ -13,7 +13,6 @@ export interface Notes extends NoteSummary {
   // Why no node has confirmed the list. The managed service could then withhold a "differs", or pass off the
   // proposer or a former member as another member. So the source is not verified.
   doubt?: string
-  unsupported?: boolean // the nodes are too old for notes
 }
 
 interface About {
@@ -31,7 +30,6 @@ async function fromNode(n: api.Network, about: About): Promise<Notes> {
   if (n.refused?.govern) throw new Error('Your role does not allow connections to a node.')
   if (!(await isOpen(n.name))) throw new Error('The service is not open yet.')
   const { status, body } = await direct(n.name, about.service)(`/${pathOf(about.id)}?api-version=${api.GOV}`)
-  if (status === 404) return { ...none, unsupported: true }
   if (status !== 200) throw new Error(`The node has responded with status ${status}.`)
   return check(about, JSON.parse(text(body)))
 }
@@ -70,7 +68,7 @@ export function useNotes(n: api.Network, id: string, service = '', digest = '', 
   })
   const { value, last } = useDerived(async (): Promise<Notes | undefined> => {
     if (!service || !digest || !isFetched) return undefined
-    if (!deploys && !data?.value?.length) return { ...none, unsupported: data === null }
+    if (!deploys && !data?.value?.length) return none
     return readNotes(n, { service, id, digest }, data)
   }, [n.name, id, service, digest, deploys, data, isFetched, asked])
   const refresh = () => {

@@ -76,7 +76,7 @@ export function SourceCheck({ proposal, now, next }: { proposal: Submitted; now?
               hint="The last line of the command’s output."
               error={typed.length >= 32 ? 'This code is for other content, or for another browser.' : undefined}
             />
-            {!verified && !notes?.unsupported && (
+            {!verified && (
               <>
                 <p>To sign the result and show it to all members, run this with your key instead:</p>
                 <Cli line={commands.publishStatement(proposal.url, proposal.id)} />

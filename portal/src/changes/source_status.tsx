@@ -71,10 +71,8 @@ export function SourceStatus({ notes, own, accepting }: { notes?: Notes; own: bo
     <Notice tone={accepting ? 'attention' : 'info'}>
       <b>Source not verified</b>
       <p>
-        The bundle is what runs, and only a rebuild shows which source it is from.{' '}
-        {notes.unsupported
-          ? 'Verify it yourself: this network’s nodes need an upgrade to store other members’ statements.'
-          : 'Ask a member other than the proposer to verify it, or do so yourself. The signed result appears here.'}
+        The bundle is what runs, and only a rebuild shows which source it is from. Ask a member other than the proposer
+        to verify it, or do so yourself. The signed result appears here.
       </p>
       <Statements notes={notes} />
     </Notice>

@@ -7,7 +7,7 @@ export interface Digests {
   application: string
   users: string
   shares: string
-  // Missing if the application names no access tables, and from nodes up to 0.3.0.
+  // Missing if the application names no access tables, and in anchors that 0.3.0 or earlier has saved.
   access?: string
 }
 
@@ -20,7 +20,8 @@ export interface Anchor {
   committed: string
   hardware: boolean
   tables: Digests
-  // Only /node/watch has these, and not from nodes up to 0.5.0. The review needs them to count a loss and to verify ballots.
+  // Only /node/watch has these, and anchors that 0.5.0 or earlier has saved lack them.
+  // The review needs them to count a loss and to verify ballots.
   views?: string[]
   link?: string
   root?: string

@@ -2,19 +2,17 @@
 import { useQuery } from '@tanstack/react-query'
 import type * as schema from '../../generated/schema'
 import endings from '../../../internal/consortium/tally/endings.json'
-import { request } from '../api/http'
+import { get } from '../api/http'
 
 export type Tally = schema.TallyTally
 
 // useVotes returns the tallies of the open proposals. They are read again at once when stamp changes.
-// A server of an earlier release has none.
 export function useVotes(network: string, stamp: unknown, enabled = true): schema.VotesView | undefined {
   const name = network.toLowerCase()
   const path = `/portal/v1/networks/${encodeURIComponent(network)}/governance/votes`
-  const q = useQuery<schema.VotesView | null>({
+  const q = useQuery<schema.VotesView>({
     queryKey: ['network', name, 'tallies', stamp],
-    queryFn: async () =>
-      (await request<schema.VotesView>('GET', path, undefined, { 'X-Synod-Absent': 'ok' })).body || null,
+    queryFn: () => get<schema.VotesView>(path),
     enabled,
     placeholderData: (last, query) => (query?.queryKey[1] === name ? last : undefined),
     refetchInterval: 15e3,

@@ -15,7 +15,7 @@ const tally = '. For: alice. Missing: bob. /proposals/p'
 
 test.each([
   ['a', 0, [`${tally} See the votes`, 'key: Blocked: synod keeper accept /recovery Keepers']],
-  ['b', 1, [`${tally} Review and vote`, 'key: Sign ?sign-members Review the members']],
+  ['b', 1, [`${tally} Review and vote`, 'key: Sign /trust?sign-members Review the members']],
   ['stranger', 1, [`${tally} Review and vote`]],
 ])('the key %s sees its own tasks', (memberId, count, want) => {
   const keys = [{ memberId, label: 'key' }]

@@ -30,7 +30,7 @@ const steps = new Map([
   ['recovery', ['/recovery', 'Recovery']],
   ['share', ['/recovery?share', 'Submit your share']],
   ['succession', ['/recovery', 'Recovery']],
-  ['members', ['?sign-members', 'Review the members']],
+  ['members', ['/trust?sign-members', 'Review the members']],
   ['keeper', ['/recovery', 'Keepers']],
   ['silent_keeper', ['/recovery', 'Keepers']],
 ])

@@ -37,13 +37,13 @@ export async function findDuplicate(network: string, wanted: unknown): Promise<a
 // ballotsOf are the ballots on a proposal, by member.
 export async function ballotsOf(
   network: string,
-  { proposalId: proposal, ballotCount, ballotSubmitters }: api.Proposal,
+  { proposalId: proposal, ballotSubmitters }: api.Proposal,
   members: api.Member[],
 ): Promise<Record<string, string>> {
   const out: Record<string, string> = {}
   await Promise.all(
     members.map(async m => {
-      if (!ballotCount || ballotSubmitters?.includes(m.memberId) === false) return
+      if (!ballotSubmitters?.includes(m.memberId)) return
       const ballot = await api
         .nodeOrNone<string>(network, `gov/members/proposals/${proposal}/ballots/${m.memberId}`)
         .catch(() => undefined)

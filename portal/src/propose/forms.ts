@@ -364,7 +364,7 @@ export const forms = {
     group: 'Service',
     title: 'Choose the signatures of the ledger',
     about:
-      'With COSE-only signatures, the ledger is smaller, and receipts still work. But it does not show which node signed, and nodes and tools of earlier releases cannot read it.',
+      'With COSE-only signatures, the ledger is smaller, and receipts still work. But it does not show which node signed.',
     fields: [{ kind: 'check', name: 'cose_only', label: 'Only the service signs the ledger' }],
     args: r => ({ cose_only: r.checked('cose_only') }),
   },
@@ -403,7 +403,7 @@ export const forms = {
     group: 'Service',
     title: 'Bind the recovery shares',
     about:
-      'Only tools that check a recovery can decrypt bound shares. The tools of CCF and of earlier releases cannot, and neither can a key in a cloud’s KMS. The ledger secret and all shares are replaced.',
+      'Only tools that check a recovery can decrypt bound shares. The tools of CCF cannot, and neither can a key in a cloud’s KMS. The ledger secret and all shares are replaced.',
     fields: [{ kind: 'check', name: 'bound', label: 'Recovery shares are bound' }],
     args: r => ({ bound: r.checked('bound') }),
   },

@@ -2,8 +2,7 @@
 import { useQuery } from '@tanstack/react-query'
 import { lexer } from 'marked'
 import { useEffect, useMemo, type ReactNode } from 'react'
-import { Link, Redirect, useLocation, useSearch } from 'wouter'
-import { movedTo } from '../app/moved-docs'
+import { Link, useLocation, useSearch } from 'wouter'
 import { Copyable, EmptyState, Loading, ProblemView, Search, Title } from '../ui/ui'
 
 // Node is what marked reads, as far as it is shown.
@@ -71,8 +70,6 @@ export function DocsPage({ page }: { page: string }) {
     if (tokens.length && location.hash)
       document.getElementById(decodeURIComponent(location.hash.slice(1)))?.scrollIntoView()
   }, [tokens])
-  const moved = movedTo(page, location.hash)
-  if (moved) return <Redirect to={moved} replace />
   const section = sectionOf(page, docs?.[''] ?? '')
   const crumb = page ? (
     <>

@@ -5,7 +5,6 @@ import { opensRecovered } from '../intents'
 import { readBallot, readProposal, type Message } from '../review'
 import { saveVote } from '../trust/seen'
 import { allowSuccession, signChange } from '../trust/sign'
-import { Refused } from '../trust/tasks'
 import { useDerived } from '../ui/derived'
 import { Notice, plain } from '../ui/ui'
 
@@ -41,7 +40,7 @@ export function useAccepting(network: string, m: Message | undefined, subject: s
       return true
     } catch (e) {
       setFailure((e as Error).message)
-      return e instanceof Refused && e.reason === 'unsupported'
+      return false
     }
   }
   const forFiles = key

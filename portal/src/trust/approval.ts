@@ -19,7 +19,7 @@ import { knownOf } from './known'
 import { relayed } from './node'
 import { afterReview, encrypt } from './share'
 import { signSuccession } from './sign'
-import { Refused, run, type Consent } from './tasks'
+import { run, type Consent } from './tasks'
 
 export interface Approval extends Reviewed {
   consent?: Consent
@@ -71,13 +71,13 @@ export async function signNothingMore(network: string, memberId: string, service
 
 // openings returns the open proposals that have exactly the wanted actions, each with the digest of its text.
 async function openings(network: string, wanted: unknown) {
-  const found: { id: string; digest: string; voters?: string[] }[] = []
-  for (const { proposalId: id, proposalState, ballotCount, ballotSubmitters } of await api.proposals(network)) {
+  const found: { id: string; digest: string; voters: string[] }[] = []
+  for (const { proposalId: id, proposalState, ballotSubmitters } of await api.proposals(network)) {
     if (proposalState !== 'Open' || !/^[0-9a-f]{64}$/.test(id)) continue
     const { body } = await relayed(network)(`/gov/members/proposals/${id}/actions?api-version=${api.GOV}`)
     const proposal = text(body)
     if (canonical(JSON.parse(splitReason(proposal).rest)) === canonical(wanted))
-      found.push({ id, digest: await digestOf(proposal), voters: ballotCount ? ballotSubmitters : [] })
+      found.push({ id, digest: await digestOf(proposal), voters: ballotSubmitters ?? [] })
   }
   return found
 }
@@ -108,9 +108,7 @@ async function voteToOpen(next: db.Pin, key: Held, approved: Approval) {
   }
   for (const { id, digest, voters } of open) {
     supported.add(`${key.memberId} ${id}`)
-    const path = `gov/members/proposals/${id}/ballots/${key.memberId}`
-    const voted = voters?.includes(key.memberId) ?? (await api.nodeOrNone(network, path, 'primary')) !== undefined
-    if (voted) continue
+    if (voters.includes(key.memberId)) continue
     const r = await signFor(next, key, toSign('ballot', vote(undefined, id, key.memberId, acceptBallot(digest)), id))
     if ((r.body as api.Proposal).proposalState === 'Accepted') return
   }
@@ -130,9 +128,7 @@ async function sendShare(next: db.Pin, key: Held, approved: Approval) {
 async function succeed(next: db.Pin, key: Held, approved: Approval) {
   const policy = approved.recovery.hardware ? approved.policy : undefined
   const said = afterReview(approved.pinned, policy, consentOf(approved))
-  await signSuccession(next.network, next.key, key, said, next).catch(e => {
-    if (!(e instanceof Refused) || e.reason !== 'unsupported') throw e // nodes of 0.3.0 carry no signatures
-  })
+  await signSuccession(next.network, next.key, key, said, next)
 }
 
 // takeStep does what is due now. The status is only reported, but each step is safe at any time.

@@ -1,6 +1,6 @@
 // The check code that two people compare. Its first part covers a member's keys, as on the command line. Its second
 // is the start of the service's fingerprint, so that the same call shows whether both have the same service.
-// People read words. The digits are for a call with somebody who has release 0.5.0, which shows no words.
+// People read words. The digits are for a call with somebody whose command wrote to a pipe, which gets no words.
 import * as db from '../crypto/db'
 import { useDerived } from '../ui/derived'
 import { Button } from '../ui/ui'

@@ -53,12 +53,12 @@ interface Offer {
   shares_signature?: string
 }
 
-// offered refuses nodes up to 0.2.0. The managed service could read a share for them, or pass off that of another network.
+// offered refuses an offer without a signature. The managed service could read the share, or pass off that of another network.
 async function offered(network: string): Promise<Offer> {
   const offer = await api.nodeOrNone<Offer>(network, 'node/recovery/share_key', 'primary')
   if (!offer?.shares_signature)
     throw new Error(
-      'The nodes have not signed that this share is theirs, as those up to release 0.2.0 do not, so this page sends none. Submit the share from your own machine: ' +
+      'The nodes have not signed that this share is theirs, so this page sends none. Submit the share from your own machine: ' +
         commands.submitShare(),
     )
   return offer

@@ -51,7 +51,6 @@ export interface Followed {
 interface Status {
   members: Signatory[]
   members_digest: string
-  carries_successions: boolean
   recovery?: Unsigned
   refusal?: string
   outdated?: string

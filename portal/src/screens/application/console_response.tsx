@@ -16,7 +16,7 @@ export function ResponseView({ n, trust, response, endpoint }: PageProps & { res
   const { status, body, headers, receipt } = response
   const tx = headers['x-ms-ccf-transaction-id'] ?? ''
   const state = headers['x-synod-status']
-  const wrote = Boolean(state) && headers['x-synod-wrote'] !== 'nothing' // earlier releases send neither after a read
+  const wrote = Boolean(state) && headers['x-synod-wrote'] !== 'nothing'
   const [tone, name] = statusOf(status)
   const long = body.length > SHOWN_MAX
   return (

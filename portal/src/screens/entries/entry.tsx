@@ -74,8 +74,7 @@ export function EntryDialog({ n, trust: { pin }, ledger, id, listed, onClose }: 
       <p className="small muted">
         The receipt includes the contents. Anybody with the service’s certificate can{' '}
         <Link href="/verify">verify it</Link>, also offline.
-        {proved?.writer &&
-          ' With metadata, it also proves the writer, time and tags, but release 0.3.0 cannot read it.'}
+        {proved?.writer && ' With metadata, it also proves the writer, time and tags.'}
       </p>
       <div className="row end">
         <Button onPress={onClose}>Close</Button>

@@ -95,9 +95,9 @@ export const firstLink = ({ collection, tag, writer, since, until }: Filter) =>
     until: instantOf(until),
   })
 
-// An old node ignores these parameters, and lists entries that they would exclude.
+// Reads also go to a node that is too old. It ignores these parameters, and lists entries that they would exclude.
 const needsMetadata = (link: string) => /[?&](writer|since|until|digest)=/.test(link)
-const OLD_NODE = 'This node cannot search by writer, time or file. Upgrade the ledger to a release after 0.3.0.'
+const OLD_NODE = 'This node cannot search by writer, time or file. Upgrade the network.'
 
 const sized = (link: string, size: number) => {
   const [path, query = ''] = link.split(/\?(.*)/)
@@ -206,7 +206,7 @@ export function faultOf(v: ReceiptVerdict, shown?: LedgerEntry): string {
 
 const tagsOf = (e: LedgerEntry) => JSON.stringify([...(e.tags ?? [])].sort())
 
-// withoutMetadata returns a proof that synod of 0.3.0 can read: that refuses a field that it does not know.
+// withoutMetadata returns a proof without the entry's writer, time and tags.
 export function withoutMetadata(proof: Bytes): Bytes {
   const { metadata, ...rest } = JSON.parse(text(proof))
   return metadata === undefined ? proof : utf8(JSON.stringify(rest))

@@ -24,18 +24,11 @@ export function Comments({ n, id, text, digest, open, notes }: Props) {
   const [typed, setTyped] = useState('')
   const comment = typed.trim()
   const fault = tooLong(comment, limits.comment)
-  const why = notes.unsupported ? 'This network’s nodes need an upgrade to store comments.' : undefined
   if (!open && !notes.comments.length) return null
   return (
     <Panel
       title="Discussion"
-      actions={
-        open && (
-          <VoterButton why={why} onPress={() => setWriting(true)}>
-            Add a comment
-          </VoterButton>
-        )
-      }
+      actions={open && <VoterButton onPress={() => setWriting(true)}>Add a comment</VoterButton>}
     >
       {notes.comments.map((c, i) => (
         <div key={i} className="tight">

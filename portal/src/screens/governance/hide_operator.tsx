@@ -42,7 +42,7 @@ export function HideOperator({ n, members, onDone }: Props) {
         >
           <p className="prose">
             The proposal adds a mark to the operator’s member data. Check that it names none of your own members, who
-            would lose their vote. Nodes of 0.3.0 and earlier ignore the mark, so upgrade them too.
+            would lose their vote.
           </p>
         </SignDialog>
       )}

@@ -1,6 +1,6 @@
 // A network's first page: its health, what to do, and how to connect.
 import { Suspense } from 'react'
-import { Link, Redirect, useSearch } from 'wouter'
+import { Link } from 'wouter'
 import { lazyPage } from '../../app/lazy'
 import type { PageProps } from '../../network/page'
 import { ready, readyWords, stale, stateOf } from '../../network/state'
@@ -14,8 +14,6 @@ const Renewals = lazyPage(() => import('../../call/renewal'), 'Renewals')
 // old is set while the state of the network cannot be read.
 export function Overview({ n, trust, old }: PageProps & { old: boolean }) {
   const at = `/networks/${n.name}`
-  const search = new URLSearchParams(useSearch())
-  if (search.has('sign-members')) return <Redirect to={`${at}/trust?sign-members`} replace /> // a link of 0.4.0
   const up = ready(n) > 0
   const proven = trust.state !== 'changed'
   const [tone, word] = old

@@ -46,18 +46,15 @@ export function Succession({ n, trust, pin, held }: PageProps & { pin: Pin; held
     queryKey: ['network', pin.network, 'succession', pin.key],
     refetchInterval: q => (q.state.data && q.state.data.signed < q.state.data.needed ? 3000 : 30_000),
     queryFn: async () => {
-      const status = await run('status', { service: pin.certificate }, relayed(n.name)).catch(e => {
-        if (e instanceof Refused && e.reason === 'unsupported') return undefined
-        throw e
-      })
-      return (status?.carries_successions && status.recovery) || null
+      const status = await run('status', { service: pin.certificate }, relayed(n.name))
+      return status.recovery ?? null
     },
   })
   const own = useDerived(
     () => Promise.all(held.map(k => fingerprintOf(k.certificate))),
     [held.map(k => k.memberId).join()],
   ).value
-  if (data === null) return <NothingToDo /> // nodes of earlier releases carry no signatures
+  if (data === null) return <NothingToDo />
   if (!data || !own)
     return error ? (
       <ProblemView error={error} retry={() => void refetch()} />
