@@ -13,6 +13,7 @@ import (
 	"synod"
 	"synod/client"
 	"synod/internal/base/backoff"
+	"synod/internal/base/oldest"
 	"synod/internal/base/printable"
 	"synod/internal/base/progress"
 	"synod/internal/store/filelock"
@@ -118,6 +119,10 @@ func (h *host) round(ctx context.Context) (outcome, error) {
 		return h.whileLost(ctx, found)
 	}
 	h.lostSince = time.Time{}
+	if found.serving.tooOld != nil {
+		h.stopIfOfAnother(found.serving)
+		return outcome{}, fmt.Errorf("%w: %s", found.serving.tooOld, oldest.Advice)
+	}
 	return h.whileServing(ctx, found.serving)
 }
 

@@ -21,9 +21,7 @@ func (h *host) whileServing(ctx context.Context, service *peer) (outcome, error)
 	if err != nil {
 		return outcome{}, err
 	}
-	if h.node != nil && h.node.serviceKey() != service.key {
-		h.stopNode("it is not of the service that members have signed")
-	}
+	h.stopIfOfAnother(service)
 	seat, has := seats.OfHost(view.Seats, h.id())
 	if h.node != nil {
 		h.stopIfLeft(view, seat)
@@ -38,6 +36,13 @@ func (h *host) whileServing(ctx context.Context, service *peer) (outcome, error)
 		return h.whileSeated(ctx, service.Client, view, seat)
 	}
 	return h.whilePending(ctx, service, view, seat)
+}
+
+// stopIfOfAnother stops a node of another service, such as the host's offer, because the trusted service has a quorum.
+func (h *host) stopIfOfAnother(service *peer) {
+	if h.node != nil && h.node.serviceKey() != service.key {
+		h.stopNode("it is not of the service that members have signed")
+	}
 }
 
 // follow moves on to the key of a service whose succession members have signed.

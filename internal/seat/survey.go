@@ -9,8 +9,10 @@ import (
 	"time"
 
 	"synod/client"
+	"synod/internal/base/oldest"
 	"synod/internal/member/candidate"
 	memberstate "synod/internal/member/state"
+	"synod/internal/node/nodewire"
 	"synod/internal/store/tables"
 )
 
@@ -31,6 +33,7 @@ type peer struct {
 	*client.Client // accepts only key
 	key            string
 	replaces       []string // the keys whose succession members have signed, if key follows from the trust file
+	tooOld         error    // the refusal of a node that has a quorum, but runs a release that is too old
 }
 
 // survey is what the addresses have said in one round.
@@ -86,7 +89,7 @@ func (h *host) survey(ctx context.Context) *survey {
 			if failures[i] == nil {
 				failures[i] = h.checkServes(ctx, peers[i])
 			}
-			if failures[i] == nil && !isFull {
+			if failures[i] == nil && peers[i].tooOld == nil && !isFull {
 				time.AfterFunc(surveyGrace, cancel)
 			}
 		})
@@ -101,6 +104,8 @@ func (h *host) survey(ctx context.Context) *survey {
 		case failures[i] != nil:
 			s.failure = errors.Join(s.failure, fmt.Errorf("%s: %w", urls[i], failures[i]))
 		case s.serving == nil || slices.Contains(p.replaces, s.serving.key):
+			s.serving = p
+		case s.serving.tooOld != nil && p.key == s.serving.key: // one host must not keep the others out by its version
 			s.serving = p
 		}
 	}
@@ -137,6 +142,7 @@ func (h *host) checkServes(ctx context.Context, p *peer) error {
 	if tables.ServiceStatus(network.ServiceStatus) != tables.ServiceOpen {
 		return fmt.Errorf("the service has the status %.40q", network.ServiceStatus)
 	}
+	p.tooOld = checkRelease(ctx, p.Client)
 	// A node without a quorum asks for a retry, which is no progress.
 	ctx, stop := context.WithTimeout(ctx, silenceMax)
 	defer stop()
@@ -145,6 +151,13 @@ func (h *host) checkServes(ctx context.Context, p *peer) error {
 		return errors.New("the node has no quorum")
 	}
 	return nil
+}
+
+// checkRelease refuses a node that reports a release which is too old.
+func checkRelease(ctx context.Context, cl *client.Client) error {
+	var version nodewire.Version
+	_, _ = cl.Get(ctx, "/node/version", &version) // after a failure, the client asks again before it writes
+	return oldest.Check("the node at "+cl.URL(), version.CCFVersion)
 }
 
 // checkSucceeds returns nil if members have signed that a node's key succeeds the trusted one.

@@ -170,10 +170,13 @@ func (r *running) machine() (*local.Machine, error) {
 		return nil, hint.Add(err, "pass the node's binary with --node")
 	}
 	m := &local.Machine{Binary: binary, Virtual: r.virtual, LogLevel: r.logLevel, Output: command.Unwrapped(r.env.Stdout)}
-	if r.virtual {
-		return m, nil
+	if !r.virtual {
+		err = m.Seal()
 	}
-	return m, m.Seal()
+	if err != nil {
+		return nil, err
+	}
+	return m, m.CheckRelease()
 }
 
 func (r *running) configure(cmd *cobra.Command, m *local.Machine) error {

@@ -23,12 +23,14 @@ const codeDir = "code"
 
 // installed remembers the digest of the installed binary, which is asked for in each round.
 type installed struct {
-	info   fs.FileInfo
-	digest string
+	info    fs.FileInfo
+	digest  string
+	refusal error // from checkRelease
 }
 
 // Code implements seat.Machine. It prefers the installed binary, and then the newest allowed copy. Without any allowed
-// one it returns the installed one: a new service allows the code of its first node.
+// one it returns the installed one: a new or recovered service allows the code of its first node. It passes over
+// binaries that are too old.
 func (m *Machine) Code(allowed []string) (string, error) {
 	if !m.Virtual {
 		return "", nil
@@ -39,13 +41,14 @@ func (m *Machine) Code(allowed []string) (string, error) {
 		return digest, nil
 	}
 	for _, kept := range m.copies() {
-		if slices.Contains(allowed, kept) {
+		if slices.Contains(allowed, kept) && !m.isTooOld(kept) {
 			return kept, nil
 		}
 	}
 	return digest, err
 }
 
+// installedDigest fails for a binary that is too old.
 func (m *Machine) installedDigest() (string, error) {
 	f, err := os.Open(m.Binary)
 	if err != nil {
@@ -58,15 +61,15 @@ func (m *Machine) installedDigest() (string, error) {
 	}
 	was := m.installed.info
 	if was != nil && os.SameFile(was, info) && was.Size() == info.Size() && was.ModTime().Equal(info.ModTime()) {
-		return m.installed.digest, nil
+		return m.installed.digest, m.installed.refusal
 	}
 	hash := sha256.New()
 	_, err = io.Copy(hash, f)
 	if err != nil {
 		return "", fmt.Errorf("the node's binary: %w", err)
 	}
-	m.installed = installed{info, hex.EncodeToString(hash.Sum(nil))}
-	return m.installed.digest, nil
+	m.installed = installed{info, hex.EncodeToString(hash.Sum(nil)), m.checkRelease(m.Binary)}
+	return m.installed.digest, m.installed.refusal
 }
 
 // copies returns the digests of the kept binaries, newest first.

@@ -6,5 +6,5 @@
 //
 // One goroutine waits for each node.
 //
-// Reading order: machine.go, config.go, sealed.go, code.go.
+// Reading order: machine.go, config.go, sealed.go, code.go, release.go.
 package local

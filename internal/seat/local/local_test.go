@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"synod/internal/base/oldest"
 	"synod/internal/base/sha256hex"
 	"synod/internal/lab/testkit"
 	"synod/internal/node/config"
@@ -25,7 +26,12 @@ func newMachine(t *testing.T, virtual bool) *Machine {
 // install replaces the installed binary by a script that writes its name, and returns its SHA-256.
 func install(t *testing.T, m *Machine, name string) string {
 	t.Helper()
-	script := []byte("#!/bin/sh\necho " + name + " > ran\n")
+	return installRelease(t, m, name, "synod-"+oldest.Release)
+}
+
+func installRelease(t *testing.T, m *Machine, name, version string) string {
+	t.Helper()
+	script := []byte("#!/bin/sh\n[ $1 != --version ] || exec echo CCF host: " + version + "\necho " + name + " > ran\n")
 	testkit.NoError(t, os.WriteFile(m.Binary+".new", script, 0o700)) //nolint:gosec // a program
 	testkit.NoError(t, os.Rename(m.Binary+".new", m.Binary))
 	return sha256hex.Sum(script)

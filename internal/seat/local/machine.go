@@ -36,7 +36,8 @@ type Machine struct {
 
 	sealed    *os.File // from Seal
 	installed installed
-	allowed   []string // as in the last call of Code
+	allowed   []string        // as in the last call of Code
+	tooOld    map[string]bool // by the SHA-256 of a kept binary
 }
 
 // environment returns that of a node. The host's own variables come last, so they win.

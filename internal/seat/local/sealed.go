@@ -17,6 +17,9 @@ import (
 	"synod/internal/seat"
 )
 
+// sealedPath leads a child to its first extra file.
+const sealedPath = "/proc/self/fd/3"
+
 // Seal takes the binary into memory that nobody can change, not even root. Evidence covers a guest's files only as
 // they were at its start, so call Seal before any file of the host is touched.
 func (m *Machine) Seal() error {
@@ -75,6 +78,6 @@ func (m *Machine) startSealed(cmd *exec.Cmd, config []byte) (seat.Process, error
 	}
 	defer sealedConfig.Close() //nolint:errcheck // the node has its own descriptor
 	cmd.ExtraFiles = []*os.File{m.sealed, sealedConfig}
-	cmd.Path = "/proc/self/fd/3"
+	cmd.Path = sealedPath
 	return m.start(cmd, "/proc/self/fd/4")
 }

@@ -19,8 +19,9 @@ import (
 // sealScript is Seal for the scripts that stand in for a node.
 func sealScript(t *testing.T, m *Machine) {
 	t.Helper()
-	m.sealed = testkit.Must(seal("script", strings.NewReader(string(testkit.Must(os.ReadFile(m.Binary))))))
-	t.Cleanup(func() { testkit.NoError(t, m.sealed.Close()) })
+	sealed := testkit.Must(seal("script", strings.NewReader(string(testkit.Must(os.ReadFile(m.Binary))))))
+	t.Cleanup(func() { testkit.NoError(t, sealed.Close()) })
+	m.sealed = sealed
 }
 
 func TestNobodyChangesASealedFile(t *testing.T) {
