@@ -1,7 +1,7 @@
 # shellcheck shell=bash disable=SC2154 # the script of each cloud sets inside and outside
 # What the scripts of all clouds share. Each calls `stay_in`, and defines `create NODE...`, which starts these nodes,
 # and the arrays `outside` and `inside`: each node's host for clients, and for other nodes.
-# That starts nodes without seats, as in release 0.3.0. With PARTIES, seats.sh takes over.
+# That starts nodes without seats. With PARTIES, seats.sh takes over.
 set -euo pipefail
 
 client_port=8000

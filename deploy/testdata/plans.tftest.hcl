@@ -38,10 +38,10 @@ run "nodes_without_seats_keep_their_resources" {
   command = plan
   assert {
     condition     = !anytrue(google_compute_instance.node[*].scheduling[0].automatic_restart) && length(google_compute_address.node) == 3
-    error_message = "Want three machines as in release 0.3.0."
+    error_message = "Want three machines that do not restart."
   }
   assert {
     condition     = google_compute_disk.data[2].name == "bank-2-data" && google_compute_image.disk["boot"].name == "bank-boot"
-    error_message = "Terraform would replace the disks of release 0.3.0."
+    error_message = "Terraform would replace the disks of existing nodes."
   }
 }

@@ -36,9 +36,14 @@ const builtImage = "../../.cache/image/synod"
 // bootWait limits the life of a machine. Emulation is slow on a busy computer.
 const bootWait = 10 * time.Minute
 
-// virtualDocument is the default launch document, for machines without a TEE that reach no time servers.
+// documentWithoutTime is a launch document for machines that reach no time servers.
+func documentWithoutTime() []byte {
+	return testkit.Must(os.ReadFile(testkit.Repo("internal/image/launch/testdata/release-0.3.0/launch.json")))
+}
+
+// virtualDocument is that document for machines without a TEE.
 func virtualDocument() []byte {
-	return bytes.Replace(launch.DefaultWithoutTime(), []byte(`"require_hardware": true`), []byte(`"require_hardware": false`), 1)
+	return bytes.Replace(documentWithoutTime(), []byte(`"require_hardware": true`), []byte(`"require_hardware": false`), 1)
 }
 
 // startValues returns the values of a service's first node. more is further keys, each after a comma.

@@ -68,7 +68,7 @@ func TestNodeThatCannotRunStopsTheMachineWithItsReason(t *testing.T) {
 		edits    []string
 		want     string
 	}{
-		"no TEE":     {launch.DefaultWithoutTime(), nil, "attestation.require_hardware is true"},
+		"no TEE":     {documentWithoutTime(), nil, "attestation.require_hardware is true"},
 		"old ledger": {virtualDocument(), []string{"mkdir ledger", "write /dev/null ledger/ledger_1"}, "ledger directory should not exist or be empty"},
 	} {
 		t.Run(name, func(t *testing.T) {

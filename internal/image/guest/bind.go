@@ -12,7 +12,7 @@ import (
 )
 
 // checkCommandLine refuses all but the image's command line. OVMF adds the name of the initrd to
-// it: older releases at the end, newer ones at the start.
+// it: older versions of OVMF at the end, newer ones at the start.
 func checkCommandLine(line string) error {
 	const initrd = "initrd=initrd"
 	switch line = strings.TrimSpace(line); line {

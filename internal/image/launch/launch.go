@@ -81,20 +81,13 @@ type Status struct {
 // THIM is Azure's cache of AMD's certificates. It helps when AMD limits the rate or lacks a CPU.
 // It comes last, because outside Azure its address is another service's, or nobody's.
 func Default() []byte {
-	return defaultWith(`
-  "time": {"servers": ["time.cloudflare.com", "nts.netnod.se", "ptbtime1.ptb.de"]},`, `, {"type": "THIM"}`)
-}
-
-// DefaultWithoutTime returns the default of release 0.3.0, whose init refuses the key time.
-func DefaultWithoutTime() []byte { return defaultWith("", "") }
-
-func defaultWith(moreKeys, moreServers string) []byte {
 	return []byte(`{
-  "log_level": "Info",` + moreKeys + `
+  "log_level": "Info",
+  "time": {"servers": ["time.cloudflare.com", "nts.netnod.se", "ptbtime1.ptb.de"]},
   "node": {
     "attestation": {
       "require_hardware": true,
-      "snp_endorsements_servers": [{"type": "AMD"}, {"type": "Azure"}` + moreServers + `],
+      "snp_endorsements_servers": [{"type": "AMD"}, {"type": "Azure"}, {"type": "THIM"}],
       "tdx_collateral_servers": [{
         "url": "api.trustedservices.intel.com",
         "root_crl_url": "https://certificates.trustedservices.intel.com/IntelSGXRootCA.der"

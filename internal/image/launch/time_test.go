@@ -3,12 +3,18 @@ package launch
 import (
 	"crypto/sha256"
 	"fmt"
+	"os"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
+
+	"synod/internal/lab/testkit"
 )
 
-func withTime(value string) []byte { return defaultWith(`"time": `+value+`,`, "") }
+func withTime(value string) []byte {
+	return regexp.MustCompile(`"time": .*,`).ReplaceAllLiteral(Default(), []byte(`"time": `+value+`,`))
+}
 
 func TestOnlyTheDocumentNamesTimeServers(t *testing.T) {
 	values := []byte("{" + joinCommand + "}")
@@ -26,10 +32,12 @@ func TestOnlyTheDocumentNamesTimeServers(t *testing.T) {
 	}
 }
 
+// Members have allowed this document by its digest, and a newer image may run with it.
 func TestDocumentOfRelease030HasNoTime(t *testing.T) {
 	const released = "32974df0f4147ed21f2e11bcf0e6b93233bf7e5a7ef2a2dd447a78fc5e8ece2b"
-	digest := fmt.Sprintf("%x", sha256.Sum256(DefaultWithoutTime()))
-	n, err := Merge(DefaultWithoutTime(), []byte("{"+joinCommand+"}"), Options{})
+	document := testkit.Must(os.ReadFile("testdata/release-0.3.0/launch.json"))
+	digest := fmt.Sprintf("%x", sha256.Sum256(document))
+	n, err := Merge(document, []byte("{"+joinCommand+"}"), Options{})
 	if err != nil || n.Time != nil || digest != released {
 		t.Errorf("got %+v, %v, and the digest %s", n, err, digest)
 	}

@@ -3,7 +3,6 @@ package pack
 import (
 	"bytes"
 	"cmp"
-	"debug/buildinfo"
 	"debug/elf"
 	"encoding/json"
 	"errors"
@@ -48,7 +47,7 @@ func Build(o Options) (*Image, error) {
 	if files[InitFile], err = readProgram(cmp.Or(o.Init, filepath.Join(o.Parts, InitFile))); err != nil {
 		return nil, fmt.Errorf("the init: %w", err)
 	}
-	files[LaunchFile] = defaultDocument(files[InitFile])
+	files[LaunchFile] = launch.Default()
 	if files[InitrdFile], err = makeInitrd(files[InitFile], node); err != nil {
 		return nil, err
 	}
@@ -100,19 +99,4 @@ func readProgram(path string) ([]byte, error) {
 		return nil, hint.Add(fmt.Errorf("%s is linked dynamically, and the image has no libraries", path), advice)
 	}
 	return content, nil
-}
-
-// defaultDocument returns a launch document that an init accepts. The init can come with the parts of
-// release 0.3.0. It then has no client for NTS, and would refuse to boot with time servers.
-func defaultDocument(init []byte) []byte {
-	info, err := buildinfo.Read(bytes.NewReader(init))
-	if err != nil {
-		return launch.DefaultWithoutTime()
-	}
-	for _, module := range info.Deps {
-		if module.Path == "github.com/beevik/nts" {
-			return launch.Default()
-		}
-	}
-	return launch.DefaultWithoutTime()
 }
