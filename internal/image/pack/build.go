@@ -47,6 +47,10 @@ func Build(o Options) (*Image, error) {
 	if files[InitFile], err = readProgram(cmp.Or(o.Init, filepath.Join(o.Parts, InitFile))); err != nil {
 		return nil, fmt.Errorf("the init: %w", err)
 	}
+	err = cmp.Or(checkNodeRelease(o.Node, node), checkInitRelease(files[InitFile]))
+	if err != nil {
+		return nil, err
+	}
 	files[LaunchFile] = launch.Default()
 	if files[InitrdFile], err = makeInitrd(files[InitFile], node); err != nil {
 		return nil, err
