@@ -18,13 +18,12 @@ SOAK_FLAGS    ?=
 SEEDS         ?= 2000
 HOSTILE_FLAGS ?=
 CCF_JOBS      ?= 3
-RELEASE       ?=
 YEAR_SEEDS    ?= 1-20
 YEAR_EVENTS   ?= 15
 # Three seeds keep a CPU busy. With many more, nodes miss their timeouts.
 YEAR_PARALLEL ?= 6
 YEAR_PLAN     ?=
-# The directory with the binaries of 0.3.0. Without it, make year builds them once.
+# The directory with the binaries of the last release. Without it, make year builds them once.
 YEAR_OLD      ?=
 YEAR           = $(SEARCH) -parallel $(YEAR_PARALLEL) ./e2e/year
 # tools/check/stages/release-check reads these sizes.
@@ -273,11 +272,12 @@ race: race-node ## all unit tests under the race detector
 
 year: build ## a managed network lives through many faults
 	tools/needs year
-	old=$(if $(YEAR_OLD),'$(abspath $(YEAR_OLD))',$$(e2e/upgrade/build 0.3.0)) && \
+	old=$(if $(YEAR_OLD),'$(abspath $(YEAR_OLD))',$$(e2e/upgrade/build)) && \
 	  $(YEAR) -run '^TestYear$$' -args -seeds $(YEAR_SEEDS) -events $(YEAR_EVENTS) -plan '$(YEAR_PLAN)' -old "$$old"
 
-upgrade: build ## upgrade from each release, and back
-	$(SEARCH) ./e2e/upgrade -args -release='$(RELEASE)'
+upgrade: build ## upgrade from the last release, and refuse the one before it
+	$(SEARCH) -parallel 1 ./e2e/upgrade
+	$(SEARCH) -run '^TestUpgrade' ./e2e/seats
 
 kubernetes: images setup helm $(AZURE_DEPS) ## all tests of the operator on a real Kubernetes
 	SYNOD_TIER=search $(GO) -C operator test -tags e2e -count=1 -timeout 60m -p 1 -v -run '$(STORIES)' ./cluster ./e2e

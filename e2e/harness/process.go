@@ -84,6 +84,17 @@ func (p *Process) Await(t testing.TB, ready func() error) {
 	})
 }
 
+// Wait waits until the program has ended by itself, and returns its exit code.
+func (p *Process) Wait(t testing.TB) int {
+	t.Helper()
+	select {
+	case <-p.done:
+	case <-time.After(p.readyTimeout):
+		t.Fatalf("%s has not ended within %v", p.name, p.readyTimeout)
+	}
+	return p.cmd.ProcessState.ExitCode()
+}
+
 // PID returns the ID of the process.
 func (p *Process) PID() int { return p.cmd.Process.Pid }
 

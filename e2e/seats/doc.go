@@ -7,4 +7,5 @@
 //
 // Reading order: guide_test.go (the life of the guide's service), faults_test.go (the second day), world_test.go
 // (machines and network), service_test.go (what the tests ask and write).
+// promised_test.go recovers the files of each release, and upgrade_test.go runs the binaries of the last two.
 package seats

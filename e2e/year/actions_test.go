@@ -27,7 +27,7 @@ const (
 type actions map[reason]int
 
 func (a actions) String() string {
-	return fmt.Sprintf("%d needless, %d after a real loss, %d approvals with too few keepers, %d for 0.3.0 and its upgrade",
+	return fmt.Sprintf("%d needless, %d after a real loss, %d approvals with too few keepers, %d for the upgrade",
 		a[needless], a[forLoss], a[forKeepers], a[forUpgrade])
 }
 
@@ -59,9 +59,9 @@ func (w *world) reasonFor(p *person, args []string) reason {
 		return routine
 	case lost:
 		return forLoss
-	case is("recovery approve") && w.lacksKeepers():
+	case is("recovery approve") && w.episode.fewKeepers:
 		return forKeepers
-	case is("upgrade start", "network update", "network health", "network recover", "trust sign") && w.oldRelease != "":
+	case is("upgrade start") && w.oldRelease != "":
 		return forUpgrade
 	}
 	return needless
@@ -69,7 +69,7 @@ func (w *world) reasonFor(p *person, args []string) reason {
 
 func TestOnlyALossAllowsAnOverride(t *testing.T) {
 	honest, fewKeepers := &world{founded: true}, &world{founded: true, episode: episode{fewKeepers: true}}
-	upgrading, restored := &world{founded: true, oldRelease: "0.3.0"}, &world{founded: true, episode: episode{restored: true}}
+	upgrading, restored := &world{founded: true, oldRelease: "last"}, &world{founded: true, episode: episode{restored: true}}
 	settled, newcomer := &person{activated: true, keeperIsSetUp: true}, &person{}
 	for _, c := range []struct {
 		world   *world
@@ -88,8 +88,8 @@ func TestOnlyALossAllowsAnOverride(t *testing.T) {
 		{honest, settled, "recovery approve --as a", needless},
 		{fewKeepers, settled, "recovery approve --as a", forKeepers},
 		{fewKeepers, settled, "recovery approve --as a --accept-changes 5f", needless},
-		{upgrading, settled, "trust sign --as a", forUpgrade},
-		{upgrading, settled, "trust sign --as a --accept-loss 3", needless},
+		{upgrading, settled, "upgrade start book next", forUpgrade},
+		{upgrading, settled, "trust sign --as a", needless},
 		{restored, settled, "keeper accept --dir k --accept-loss 3", forLoss},
 		{restored, settled, "recovery approve --as a --as b", needless},
 	} {

@@ -10,8 +10,8 @@
 // Each seed founds a managed ledger: three nodes, three to five members with keepers, and a continuous backup in a
 // bucket. Two proxies with the first day's trust file keep writing. Certificates last minutes, keepers wait two
 // seconds, and alerts have no delay. The server's other times are the real ones. Every fourth seed is founded by
-// 0.3.0, which make builds unless YEAR_OLD names a directory with its binaries. In seeds 2, 6, 10 and so on,
-// members first vote for a retention of one minute.
+// the last release, which make builds unless YEAR_OLD names a directory with its binaries. In seeds 2, 6, 10 and
+// so on, members first vote for a retention of one minute.
 //
 // The server with its nodes has one disk, and the other parties have another. Each is ext4 in an image, and loses
 // all unsynced data in a power cut. The binaries are linked with package wallclock, so that the server's clock can
@@ -31,7 +31,7 @@
 //     be healthy, and all keepers ready.
 //
 // Each command of a person is judged too. Votes and the set-up of a new key are free. A lost directory, a recovery
-// without a majority of keepers, and the upgrade from 0.3.0 have their known steps. All else is a needless action.
+// without a majority of keepers, and the upgrade have their known steps. All else is a needless action.
 //
 // The search has these limits:
 //
@@ -39,7 +39,8 @@
 //     shared journal.
 //   - A hung disk is a frozen file system, which still serves reads. Members' clocks, and the times of files, are
 //     always right.
-//   - The server of 0.3.0 is replaced before the first event. Its nodes meet no power cut before their upgrade has begun.
+//   - The server of the last release is replaced before the first event. Its nodes meet no power cut before their
+//     upgrade has begun.
 //   - No clock advances while a member is away, and only keepers see the deployed JavaScript.
 //   - With retention, a write that is lost during a repair of more than a minute can pass as gone.
 //   - A full disk has room again before the next event, and no restore goes back behind a change of members.

@@ -315,7 +315,7 @@ func (w *world) loseDirectory() {
 	w.managedSince, w.episode.began = time.Now(), time.Now()
 }
 
-// upgrade begins to replace the nodes of 0.3.0, and returns when the first new one runs.
+// upgrade begins to replace the nodes of the last release, and returns when the first new one runs.
 func (w *world) upgrade() {
 	for _, r := range w.releases() {
 		if r.Name != w.oldRelease {

@@ -90,9 +90,6 @@ func (w *world) isDue(m *person) bool { return m.joinsAt <= w.begun }
 
 // newKeysJoin has members activate their new keys, and set up their keepers.
 func (w *world) newKeysJoin() error {
-	if w.oldRelease != "" {
-		return nil
-	}
 	for _, m := range w.members {
 		if !w.isDue(m) || m.keeperIsSetUp {
 			continue

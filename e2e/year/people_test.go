@@ -39,9 +39,6 @@ type episode struct {
 	actedAt     time.Time // when people last looked
 }
 
-// lacksKeepers reports whether a recovery may need people. 0.3.0 knows no keepers.
-func (w *world) lacksKeepers() bool { return w.episode.fewKeepers || w.oldRelease != "" }
-
 // readyForReboot returns nil if nothing of the episode is left, and the server promises a reboot without people.
 func (w *world) readyForReboot() error {
 	s := w.observer.Status()
@@ -51,8 +48,8 @@ func (w *world) readyForReboot() error {
 	if slices.ContainsFunc(w.members, func(m *person) bool { return m.approval != nil }) {
 		return errors.New("a member's approval has not ended")
 	}
-	if w.oldRelease != "" && !w.episode.upgrading {
-		return nil // 0.3.0 knows no keepers
+	if w.oldRelease != "" && w.episode.upgrading {
+		return errors.New("the upgrade has not ended")
 	}
 	if w.episode.restored {
 		w.sealed = s.Reboot.Outcome == "SealedResume" // the restore may have undone that vote
@@ -87,13 +84,11 @@ func (w *world) peopleAct() {
 	waiting := s.Condition("WaitingForMembers")
 	var err error
 	switch {
-	case s.Condition("Available").Reason == "QuorumLost" && w.oldRelease != "" && s.At.After(e.pausedUntil):
-		err = w.recoverQuorum()
 	case waiting.Reason == "ReleaseApproval" && e.upgrading:
 		err = w.approveRelease()
 	case s.Waiting.People && e.restored:
 		err = w.approveRestore(s)
-	case s.Waiting.People && w.lacksKeepers():
+	case s.Waiting.People && e.fewKeepers:
 		w.beginApprovals(s)
 	case waiting.Reason == "OperatorApproval" && e.restored:
 		err = w.replaceOperator(waiting.Message)
@@ -102,23 +97,13 @@ func (w *world) peopleAct() {
 			err = w.allSign()
 		}
 	case s.Condition("Available").Status == "True":
-		err = errors.Join(w.finishUpgrade(s), w.finishRestore(s), w.newKeysJoin())
+		w.noteUpgrade(s)
+		err = errors.Join(w.finishRestore(s), w.newKeysJoin())
 	}
 	if err != nil {
 		w.log.Print("people will try again")
 	}
 	e.actedAt = time.Now()
-}
-
-// recoverQuorum is for a network of 0.3.0. One whose founder has chosen keepers begins its recovery unasked.
-func (w *world) recoverQuorum() error {
-	_, err := w.try(w.operator, "network", "health", network)
-	command := printed(fmt.Sprint(err), `network recover \w+`)
-	if command == nil {
-		return err
-	}
-	_, err = w.try(w.operator, append(command, "--yes", "--no-wait")...)
-	return err
 }
 
 func (w *world) approveRelease() error {
@@ -151,9 +136,6 @@ func (w *world) beginApprovals(s observer.Status) {
 		command := approveCommand(s, m)
 		if command == nil || m.approval != nil || strings.Contains(m.approved, s.Waiting.Candidate) {
 			continue
-		}
-		if w.oldRelease != "" { // whom 0.3.0 has activated has no record that names the host
-			command = append(command, "--host", w.hostCertificate())
 		}
 		m.approval = &approval{run: w.begin(w.t.Context(), m, *binFlag, command...), event: w.begun, candidate: s.Waiting.Candidate}
 	}
@@ -237,21 +219,11 @@ func (w *world) sign(m *person) error {
 	return err
 }
 
-// finishUpgrade follows docs/operate/after-reboot.md, and docs/govern/trust-file.md for members whom 0.3.0 has
-// activated, once its last node has gone.
-func (w *world) finishUpgrade(s observer.Status) error {
-	if w.oldRelease == "" || slices.ContainsFunc(s.Nodes, func(n observer.Node) bool { return n.Release == w.oldRelease }) {
-		return nil
+// noteUpgrade forgets the last release once its last node has gone.
+func (w *world) noteUpgrade(s observer.Status) {
+	if !slices.ContainsFunc(s.Nodes, func(n observer.Node) bool { return n.Release == w.oldRelease }) {
+		w.oldRelease = ""
 	}
-	if _, err := w.try(w.operator, "network", "update", network, "--after-reboot", "keepers"); err != nil {
-		return err
-	}
-	if err := w.allSign(); err != nil {
-		return err
-	}
-	w.oldRelease = ""
-	w.episode.fewKeepers = true // they are set up next
-	return nil
 }
 
 // finishRestore sets the schedule again, and does what clients and keepers ask of their owners.

@@ -43,7 +43,8 @@ func (p plan) upgrades() bool {
 }
 
 // newPlan returns the plan of a seed. A longer plan begins with the shorter one. Every fourth seed founds its
-// network with 0.3.0, and upgrades it in one of its first three events. The seeds midway between them begin with a vote for retention.
+// network with the last release, and upgrades it in one of its first three events. The seeds midway between them
+// begin with a vote for retention.
 func newPlan(seed uint64, length int) (p plan) {
 	const stream = 152                            // one with which the first seeds have all that TestPlansRepeatAndHaveEachEvent wants
 	random := rand.New(rand.NewPCG(seed, stream)) //nolint:gosec // a seed must repeat

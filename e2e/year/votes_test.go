@@ -47,8 +47,7 @@ func (w *world) newVote(proposerVotes bool) *vote {
 		first = 1
 	}
 	for _, m := range present[majority:] {
-		// In the upgrade, each member has a step to take.
-		mayLeave := len(w.present()) == len(w.voters()) && w.oldRelease == "" && !w.episode.restored
+		mayLeave := len(w.present()) == len(w.voters()) && !w.episode.restored
 		switch choice := w.random.IntN(5); {
 		case choice == 0 && mayLeave:
 			m.awayUntil = w.begun + 5 + w.random.IntN(8)
@@ -82,7 +81,7 @@ func (w *world) decideBefore(cut bool, command []string) {
 func (w *world) awaitVoters() {
 	w.awaitClients()
 	w.repair(func() error {
-		if w.oldRelease == "" && slices.ContainsFunc(w.members, func(m *person) bool { return w.isDue(m) && !m.keeperIsSetUp }) {
+		if slices.ContainsFunc(w.members, func(m *person) bool { return w.isDue(m) && !m.keeperIsSetUp }) {
 			return errors.New("a new key cannot join")
 		}
 		return nil

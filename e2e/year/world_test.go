@@ -67,7 +67,7 @@ type world struct {
 	alertsSince  time.Time     // from when on the server remembers its alerts
 	peopleTime   time.Duration // that people have spent on steps of repairs
 	episode      episode
-	oldRelease   string // the name of 0.3.0, until its last node has gone
+	oldRelease   string // the name of the last release, until its last node has gone
 	sealed       bool   // members allow a sealed resume
 	newMembers   bool   // members or their keys have changed since the last restore
 	ballast      bool   // the ledger was made long
@@ -125,14 +125,12 @@ func (w *world) end() {
 // found creates the network, and starts its clients and the observer. The first check sets up the keepers.
 func (w *world) found() {
 	bin := *binFlag
-	create := []string{"network", "create", network, "--kind", "ledger", "--node-count", fmt.Sprint(nodeCount)}
+	create := []string{"network", "create", network, "--kind", "ledger", "--node-count", fmt.Sprint(nodeCount), "--after-reboot", "keepers"}
 	if w.plan.upgrades() {
 		if *oldFlag == "" {
-			w.t.Fatal("this plan needs the binaries of 0.3.0: pass -old")
+			w.t.Fatal("this plan needs the binaries of the last release: pass -old")
 		}
 		bin = *oldFlag
-	} else {
-		create = append(create, "--after-reboot", "keepers")
 	}
 	for range 3 {
 		m := w.newMember()
@@ -151,7 +149,7 @@ func (w *world) found() {
 	}
 	w.mustWith(w.operator, bin, "network", "wait", network, "--healthy")
 	for _, m := range w.members {
-		w.mustWith(m, *binFlag, "trust", "write", "--service-cert", first, "--out", trustFile)
+		w.mustWith(m, bin, "trust", "write", "--service-cert", first, "--out", trustFile)
 	}
 	w.mustWith(w.operator, bin, scheduleBackups...)
 	for _, c := range w.clients {
@@ -173,8 +171,8 @@ func (w *world) found() {
 	w.founded = true
 }
 
-// upgradeServer replaces the server of 0.3.0 while clients write. It does so before the first event, because that
-// server has the very faults that the observer finds. The nodes stay until the event "upgrade".
+// upgradeServer replaces the server of the last release while clients write. It does so before the first event,
+// because the year judges this build. The nodes stay until the event "upgrade".
 func (w *world) upgradeServer() {
 	w.oldRelease = w.releases()[0].Name
 	w.awaitClients()
@@ -244,9 +242,7 @@ func (w *world) startServer(bin string) {
 		"endpoint":      object{"portsFrom": w.port + 1, "portsTo": w.port + 1},
 		"backup":        object{"stores": object{"offsite": w.store.address()}},
 		"notifications": object{"webhooks": []object{{"url": w.webhook, "secret": "whsec_" + strings.Repeat("QUJD", 10)}}},
-	}
-	if bin == *binFlag { // 0.3.0 refuses the key
-		config["certificates"] = object{"nodeSeconds": 180, "serviceSeconds": 240, "serverSeconds": 120}
+		"certificates":  object{"nodeSeconds": 180, "serviceSeconds": 240, "serverSeconds": 120},
 	}
 	w.observer.ServerStarts()
 	w.server = w.start(w.operator, "server", w.machine, bin, "server", "--config", harness.WriteJSON(w.t, filepath.Join(w.dir, "server.json"), config))

@@ -28,7 +28,7 @@ var (
 	eventsFlag = flag.Int("events", 15, "the number of events of each seed")
 	planFlag   = flag.String("plan", "", "run these events instead of those of the seed")
 	binFlag    = flag.String("bin", testkit.Repo("bin"), "the directory with the binaries")
-	oldFlag    = flag.String("old", "", "the directory with the binaries of 0.3.0, for every fourth seed")
+	oldFlag    = flag.String("old", "", "the directory with the binaries of the last release, for every fourth seed")
 	keepFlag   = flag.Bool("keep", false, "also keep the logs of seeds that pass")
 	patience   = flag.Duration("patience", 4*time.Minute, "how long a repair or a report may take")
 )

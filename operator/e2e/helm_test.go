@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"synod/e2e/harness"
+	"synod/internal/base/oldest"
 	"synod/internal/base/sha256hex"
 	"synod/internal/lab/testkit"
 	"synod/internal/lab/testkit/tier"
@@ -24,11 +25,11 @@ import (
 // neededImages matches synod-node and synod-operator. Each further image delays the cluster's start.
 const neededImages = "synod-[no]*"
 
-// Helm installs the chart and the images of a release, and upgrades them with the guide's command while clients
-// write. The network keeps its resources, its pods and its data. The new operator heals it, and then upgrades it.
+// Helm installs the chart and the images of the last release, and upgrades them with the guide's command while
+// clients write. The network keeps its resources, its pods and its data. The new operator heals it, and then upgrades it.
 func TestHelmUpgradesARelease(t *testing.T) {
 	tier.Search(t, "make kubernetes")
-	const release = "0.3.0"
+	const release = oldest.Release
 	source, images := buildRelease(t, release)
 	// The shared cluster has the plain manifests, and the present definitions.
 	own, err := startCluster(".cache/kubernetes/logs-helm", neededImages, images...)
@@ -37,7 +38,7 @@ func TestHelmUpgradesARelease(t *testing.T) {
 	s := fixtureOn(t, own)
 	s.logOperatorsOnFailure()
 
-	s.helm("install", "synod", packChart(t, source, release), "--namespace=synod", "--create-namespace",
+	s.helm("install", "synod", packChart(t, withMarkedDefinitions(readChart(source)), source, release), "--namespace=synod", "--create-namespace",
 		"--set=operator.replicas=1,operator.podLabels.team=ledgers,api.storage.size=2Gi")
 	s.rolledOut(release)
 	if len(s.outdatedDefinitions()) == 0 {
@@ -50,7 +51,7 @@ func TestHelmUpgradesARelease(t *testing.T) {
 	before := v.inventory()
 
 	l.event("Helm upgrades the chart", func() {
-		s.helm(guideUpgrade(t, packChart(t, testkit.Repo(), "dev"))...)
+		s.helm(guideUpgrade(t, packChart(t, readChart(testkit.Repo()), testkit.Repo(), "dev"))...)
 		s.rolledOut("dev")
 	})
 	if outdated := s.outdatedDefinitions(); len(outdated) > 0 {
@@ -107,13 +108,26 @@ func buildRelease(t *testing.T, version string) (source string, images []string)
 	return source, testkit.Must(filepath.Glob(filepath.Join(dir, neededImages+"-image.tar")))
 }
 
-// packChart returns a file with the chart of a source, for the binaries in its bin/.
-func packChart(t *testing.T, source, version string) string {
+func readChart(source string) chart.Chart {
+	return testkit.Must(chart.Read(filepath.Join(source, "operator/chart")))
+}
+
+// withMarkedDefinitions changes the description of each resource. Two releases can have the same definitions, and
+// an upgrade of them would then not show.
+func withMarkedDefinitions(c chart.Chart) chart.Chart {
+	first := regexp.MustCompile(`(openAPIV3Schema:\n +description: (?:\|-\n +|')?)`)
+	for _, file := range c {
+		file.Data = first.ReplaceAll(file.Data, []byte("${1}Before the upgrade. "))
+	}
+	return c
+}
+
+// packChart returns a file with a chart, for the binaries in bin/ of a source.
+func packChart(t *testing.T, c chart.Chart, source, version string) string {
 	t.Helper()
 	digests := func(binary string) map[string]string {
 		return map[string]string{runtime.GOARCH: testkit.Must(sha256hex.File(filepath.Join(source, "bin", binary)))}
 	}
-	c := testkit.Must(chart.Read(filepath.Join(source, "operator/chart")))
 	var packed bytes.Buffer
 	testkit.NoError(t, c.Release(version, digests("synod-node")).WithLedger(digests("synod-ledger")).Pack(&packed, time.Now()))
 	file := filepath.Join(t.TempDir(), "chart.tgz")

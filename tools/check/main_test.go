@@ -136,7 +136,7 @@ func TestStagesHaveAllLongTargets(t *testing.T) {
 		t.Fatal("the Makefile lists no stages of make release-check")
 	}
 	long, _, _ = strings.Cut(long, "\n")
-	want := strings.Fields("long/internal-lab-sim long/e2e-verifiers race kubernetes ccf-suites/rows/c23 ccf-suites/timed/54 upgrade/0.1.0 year/1 hostile/0-0 fuzz/receipt-FuzzParse benchmarks/age")
+	want := strings.Fields("long/internal-lab-sim long/e2e-verifiers race kubernetes ccf-suites/rows/c23 ccf-suites/timed/54 upgrade year/1 hostile/0-0 fuzz/receipt-FuzzParse benchmarks/age")
 	want = append(want, strings.Fields(long)...)
 	testkit.NoError(t, selection{only: want}.check(stages))
 	for _, s := range stages {

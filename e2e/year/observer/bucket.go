@@ -17,7 +17,7 @@ import (
 type Backup struct {
 	Name      string
 	CreatedAt time.Time `json:"created_at"`
-	Number    uint32    // orders backups without a clock; 0 from releases up to 0.4.0
+	Number    uint32    // orders backups without a clock
 	Last      uint64
 	Files     []struct{ Path, SHA256 string } // the snapshot, and the newest 32 ledger files at most
 }
