@@ -14,6 +14,9 @@ class Promises(unittest.TestCase):
     def test_what_0_5_0_saved_still_verifies(self) -> None:
         self.verify_saved("0.5.0")
 
+    def test_what_0_6_0_saved_still_verifies(self) -> None:
+        self.verify_saved("0.6.0")
+
     def verify_saved(self, version: str) -> None:
         saved = json.loads((Path(__file__).parent / f"testdata/release-{version}/saved.json").read_text())
         result = Result.from_dict(saved["result"], saved["pin"])
