@@ -9,7 +9,6 @@ import (
 
 	"github.com/spf13/cobra"
 	corev1 "k8s.io/api/core/v1"
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -49,11 +48,8 @@ result.`,
 		}
 		if *to == "" && (n.Spec.Backup == nil || n.Spec.Backup.URI == "") {
 			b.Spec.Target, err = scheduledTarget(cmd.Context(), cl, n)
-			// Neither is an error, because scripts for earlier releases rely on the default store.
-			if apierrors.IsForbidden(err) || errors.Is(err, errSeveralStores) {
-				fmt.Fprintf(p.errors, "warning: %v. The backup goes to the default store: pass --to for another one\n", err)
-			} else if err != nil {
-				return err
+			if err != nil { // the default store is in the cluster, so it is no substitute for the schedule's
+				return fmt.Errorf("no backup was made, because its store is unknown: %w. Name the store with --to", err)
 			}
 		}
 		if err := cl.Create(cmd.Context(), b); err != nil {

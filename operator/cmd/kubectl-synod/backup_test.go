@@ -19,15 +19,15 @@ func TestBackupGoesToTheStoreOfTheSchedule(t *testing.T) {
 		p := newPlugin(t, network("bank"), schedule("near", "bank"), schedule("far", second))
 		code, _, errs := p.run("backup", "bank", "--no-wait")
 		var all v1alpha1.BackupList
-		if err := p.client.List(t.Context(), &all); err != nil || code != 0 {
-			t.Fatalf("got %v, exit code %d: %s", err, code, errs)
+		err := p.client.List(t.Context(), &all)
+		if err != nil {
+			t.Fatal(err)
 		}
-		got := ""
-		if target := all.Items[0].Spec.Target; target != nil {
-			got = target.URI
-		}
-		if got != want || strings.Contains(errs, "different stores") != (want == "") {
-			t.Errorf("with a second schedule of %s: got the store %q and %q, want %q", second, got, errs, want)
+		switch {
+		case want == "" && (code != exitFailed || len(all.Items) > 0 || !strings.Contains(errs, "different stores")):
+			t.Errorf("with two stores: got exit code %d, %d backups and %q, want only a refusal", code, len(all.Items), errs)
+		case want != "" && (code != 0 || all.Items[0].Spec.Target.URI != want):
+			t.Errorf("got exit code %d, %v and %q, want the store %q", code, all.Items, errs, want)
 		}
 	}
 }
