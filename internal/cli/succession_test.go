@@ -22,7 +22,6 @@ import (
 	"synod/internal/member/state"
 	"synod/internal/node/tee"
 	"synod/internal/trust/evidence"
-	"synod/internal/trust/succession"
 )
 
 // lineage is a service of the members m0, m1 and m2 through its recoveries. Each key has a directory
@@ -393,7 +392,6 @@ func TestSigningDoubtsTheNodesResponses(t *testing.T) {
 		{"no change", "", evidence.Response{}, ""},
 		{"a removed member is back", govwire.PathMembers, earlier(govwire.PathMembers), signing.ReasonUnproven},
 		{"the root is older than the members", "/node/watch", earlier("/node/watch"), signing.ReasonAgain},
-		{"a node of 0.3.0", succession.Path, evidence.Response{Status: http.StatusNotFound}, signing.ReasonUnsupported},
 		{"a node of CCF", "/node/watch", evidence.Response{Status: http.StatusNotFound}, signing.ReasonUnsupported},
 	}
 	l.run(0, "member remove --as m0 --as m1 "+l.idOf("m2"), "- m2")

@@ -22,8 +22,7 @@ const backupCertHelp = "the service's certificate at the time of the backup, or 
 type backupKeys struct {
 	list trusted.List
 	file *ledgercheck.TrustFile // if set, list has the newest key that it proves without the ledger
-	// source names the file, and what has named it. Releases up to 0.3.0 ignored SYNOD_SERVICE_CERT for backups, so
-	// a script may have set it for another network.
+	// source names the file, and what has named it: SYNOD_SERVICE_CERT may be set for another network.
 	source string
 }
 
@@ -77,7 +76,7 @@ func (k backupKeys) compare(signer *model.BackupSigner) error {
 	case k.source == "":
 		return nil
 	case signer.ServiceKey == "":
-		return command.Unverified(errors.New("the server is too old to say who has signed the backup: run synod backup verify with the store's address"))
+		return command.Unverified(errors.New("the server does not say who has signed the backup: run synod backup verify with the store's address"))
 	case !k.list.HasKey(signer.ServiceKey):
 		err := k.coveredByEarlier(signer)
 		if err != nil {

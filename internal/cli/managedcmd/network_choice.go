@@ -18,16 +18,6 @@ import (
 	"synod/internal/store/tables"
 )
 
-// checkChoice returns an error if the server has ignored --after-reboot, as releases up to 0.3.0 do.
-func checkChoice(wanted, made networkResource) error {
-	choice, _ := reboot.Parse(string(wanted.Properties.AfterReboot)) // a server that knows the field has refused an invalid one
-	if choice == "" || choice == reboot.People || made.Properties.AfterReboot != "" {
-		return nil
-	}
-	return hint.Add(fmt.Errorf("the server does not know --after-reboot, so %s is without %s", made.Name, choice.Words().Name),
-		"upgrade the server. If the network is new, delete it, and then create it again")
-}
-
 // explainChoice says what a reboot means for a network that has just been created.
 func explainChoice(p networkProperties) string {
 	membersHoldShares := slices.ContainsFunc(p.Members, func(m memberResource) bool { return m.EncryptionKey != "" })

@@ -157,19 +157,3 @@ func (k *kindFlags) apply(c *cobra.Command, p *networkProperties) error {
 	}
 	return nil
 }
-
-// checkCurve returns an error if the server has ignored --curve secp256r1, as releases up to 0.3.0 do.
-func checkCurve(wanted, made networkResource) error {
-	if strings.EqualFold(wanted.Properties.Curve, model.CurveP256) && made.Properties.Curve == "" {
-		return fmt.Errorf("the server does not know --curve, and has created %s with %s: delete it, and upgrade the server", made.Name, model.CurveP384)
-	}
-	return nil
-}
-
-// checkKind returns an error if the server has ignored the kind, as releases 0.1.0 and 0.2.0 do.
-func checkKind(wanted, made networkResource) error {
-	if wanted.Properties.Kind != "" && made.Properties.Kind == "" {
-		return fmt.Errorf("the server does not know ledgers, and has created %s as an ordinary network: delete it, and upgrade the server", made.Name)
-	}
-	return nil
-}

@@ -2,7 +2,6 @@ package monitorcmd
 
 import (
 	"context"
-	"errors"
 	"time"
 
 	"synod/client"
@@ -28,7 +27,7 @@ func (l *Loop) checkEnding(ctx context.Context, w *endingWatch, service *client.
 	ctx, cancel := context.WithTimeout(ctx, l.Timeout)
 	defer cancel()
 	warnings, err := ending.Read(ctx, primary, w.asked)
-	if err != nil && !errors.Is(err, ending.ErrOldNode) {
+	if err != nil {
 		return // a service that does not respond has an alert of its own
 	}
 	told := map[string]bool{}

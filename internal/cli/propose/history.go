@@ -3,9 +3,11 @@ package propose
 import (
 	"context"
 	"encoding/json"
+	"net/http"
 
 	"github.com/spf13/cobra"
 
+	"synod"
 	"synod/client"
 	"synod/internal/cli/command"
 	"synod/internal/cli/history"
@@ -40,12 +42,17 @@ func (r *Prepared) ConfirmHistory(ctx context.Context, cmd *cobra.Command, cl *c
 	if r.Kind == client.KindProposal {
 		return ConfirmHistory(ctx, cmd, cl, r.Payload)
 	}
+	if !r.mayFavour() {
+		return nil
+	}
+	return confirmProposal(ctx, cmd, cl, r.ProposalID)
+}
+
+// mayFavour reports whether the request is a ballot that may vote for its proposal.
+func (r *Prepared) mayFavour() bool {
 	var payload struct{ Ballot string }
 	err := json.Unmarshal(r.Payload, &payload)
-	if err == nil && r.Kind == client.KindBallot {
-		return ConfirmBallot(ctx, cmd, cl, r.ProposalID, payload.Ballot)
-	}
-	return nil
+	return err == nil && r.Kind == client.KindBallot && !isAgainst(payload.Ballot)
 }
 
 // ConfirmBallot is ConfirmHistory for a ballot that may vote for its proposal.
@@ -53,6 +60,16 @@ func ConfirmBallot(ctx context.Context, cmd *cobra.Command, cl *client.Client, i
 	if isAgainst(ballot) {
 		return nil
 	}
-	body, _ := cl.ProposalActions(ctx, id) // the ballot's own request reports an unknown proposal
+	return confirmProposal(ctx, cmd, cl, id)
+}
+
+func confirmProposal(ctx context.Context, cmd *cobra.Command, cl *client.Client, id string) error {
+	body, err := cl.ProposalActions(ctx, id)
+	if synod.HasStatus(err, http.StatusNotFound) {
+		return nil // the ballot's own request reports an unknown proposal
+	}
+	if err != nil {
+		return err
+	}
 	return ConfirmHistory(ctx, cmd, cl, body)
 }

@@ -272,7 +272,7 @@ func signedLine(member synod.MemberID, out *signing.Output) string {
 // successionOf returns who has signed for the last recovery, or nil if the node does not say.
 func successionOf(ctx context.Context, env *command.Env, cl *client.Client) *signing.Progress {
 	status, err := records.Status(ctx, cl, nil)
-	if err != nil || !status.Carries || len(status.Members) == 0 {
+	if err != nil || len(status.Members) == 0 {
 		return nil
 	}
 	env.State().MarkCopy(status)

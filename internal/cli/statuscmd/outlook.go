@@ -56,16 +56,12 @@ func (s *survey) readExpiry(ctx context.Context, network *client.Network) error 
 	return err
 }
 
-// readEnding adds the warnings about users and token issuers. An old node's lack of them is no gap that
-// the user could close, except by the upgrade.
+// readEnding adds the warnings about users and token issuers.
 func (s *survey) readEnding(ctx context.Context) error {
 	warnings, err := ending.Read(ctx, s.client, time.Now())
 	for _, warning := range warnings {
 		s.warn("%s", warning.Text(time.Now()))
 		s.report.ending = append(s.report.ending, warning.Reason)
-	}
-	if errors.Is(err, ending.ErrOldNode) {
-		return nil
 	}
 	return err
 }

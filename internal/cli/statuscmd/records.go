@@ -37,11 +37,8 @@ func (s *survey) checkRecords(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if status.Outdated != "" && (status.Unproven == nil || !status.Carries) { // see warnOfUnsigned
+	if status.Outdated != "" && status.Unproven == nil { // see warnOfUnsigned
 		s.warn("%s", status.Outdated)
-	}
-	if !status.Carries {
-		return nil
 	}
 	s.env.State().MarkCopy(status)
 	s.known.Signatures = status

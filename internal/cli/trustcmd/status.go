@@ -101,10 +101,7 @@ func describe(s *signing.Status, hasFile bool) string {
 	for _, firmware := range s.Firmware {
 		line("signed: firmware %s", firmware)
 	}
-	switch {
-	case !s.Carries:
-		line("succession: the node is too old to carry members' signatures; upgrade the service")
-	case s.Recovery != nil:
+	if s.Recovery != nil {
 		line("%s", recoverycmd.SuccessionLine(s.Recovery))
 	}
 	switch {
@@ -166,7 +163,7 @@ signature, so anybody may pass the file on.`,
 		}
 		response, err := cl.Get(ctx, succession.Path, nil)
 		if err != nil {
-			return fmt.Errorf("get the successions, which nodes of CCF and of releases up to 0.3.0 do not carry: %w", err)
+			return fmt.Errorf("get the successions, which nodes of CCF do not carry: %w", err)
 		}
 		messages, err := succession.ParseList(response.Body)
 		if err != nil {

@@ -52,9 +52,6 @@ func UpgradeOf(text string) (*Upgrade, error) {
 	return u, nil
 }
 
-// OldestRelease returns the oldest release among a constitution's outdated parts, also if others were edited, or "".
-func OldestRelease(text string) string { return oldestOf(split(text)) }
-
 func oldestOf(parts []part) (release string) {
 	for _, p := range parts {
 		if p.release != "" && (release == "" || p.release < release) {

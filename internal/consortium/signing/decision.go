@@ -104,17 +104,6 @@ func newDecision(node *evidence.Gatherer, in Input) (*decision, error) {
 	return d, nil
 }
 
-// newSigning is newDecision for a caller that is about to sign.
-func newSigning(node *evidence.Gatherer, in Input) (*decision, error) {
-	d, err := newDecision(node, in)
-	if err == nil && !d.carries {
-		return nil, refuse(ReasonUnsupported, "%s", tooOld)
-	}
-	return d, err
-}
-
-const tooOld = "the node is of a release up to 0.3.0, and cannot carry members' signatures: upgrade the service before its next recovery or change of members"
-
 func consortiumOf(policy *evidence.Policy) *succession.Consortium {
 	if policy == nil {
 		return nil

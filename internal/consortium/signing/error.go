@@ -15,7 +15,7 @@ type Reason string
 const (
 	ReasonAgain       Reason = "again"        // the state is not committed yet: begin again, with no responses
 	ReasonNotOpen     Reason = "not_open"     // the recovery is not finished
-	ReasonUnsupported Reason = "unsupported"  // the node is of CCF or of an earlier release
+	ReasonUnsupported Reason = "unsupported"  // the node is of CCF
 	ReasonNotMember   Reason = "not_member"   // the signer is an operator, or no member
 	ReasonNoRecord    Reason = "no_record"    // nothing of the member's own says who the members are
 	ReasonNoPrevious  Reason = "no_previous"  // nothing of the member's own says which service was lost

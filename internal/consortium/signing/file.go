@@ -130,9 +130,6 @@ func (m *moment) warnings(policy *evidence.Policy) []string {
 		warnings = append(warnings, fmt.Sprintf("a recovery needs the approval of %d of the %d members, but the number of active members is %d: ask the others to join",
 			policy.Consortium.NeededOfActive(), len(m.members), active))
 	}
-	if !m.carries {
-		warnings = append(warnings, tooOld)
-	}
 	if m.anchor != nil && m.anchor.Hardware && !policy.NamesCode() {
 		warnings = append(warnings, "the service runs on hardware, but the file lists no allowed code, so its users check no evidence: begin with a policy that lists the allowed code")
 	}

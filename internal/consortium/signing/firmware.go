@@ -128,7 +128,7 @@ func (d *decision) signFirmware(firmware, proposal string) {
 // Statements for different proposals do not add up. So it signs without a proposal, as all members can, and
 // for the proposal with the most signers, who then need not sign again.
 func SignFirmware(node *evidence.Gatherer, in Input, firmware string) (*Output, error) {
-	d, err := newSigning(node, in)
+	d, err := newDecision(node, in)
 	if err != nil {
 		return nil, err
 	}

@@ -100,7 +100,7 @@ func WithOperators(in Input, roster Roster) ([]byte, error) {
 // Follow moves a record on by what members have signed. It signs the present members only if they follow
 // from the record, and some trust files would not follow without that.
 func Follow(node *evidence.Gatherer, in Input) (*Output, error) {
-	d, err := newSigning(node, in)
+	d, err := newDecision(node, in)
 	if err != nil {
 		return nil, err
 	}
@@ -113,7 +113,7 @@ func Follow(node *evidence.Gatherer, in Input) (*Output, error) {
 
 // Confirm signs the present members. digest is that of a Change which the member has seen and accepted.
 func Confirm(node *evidence.Gatherer, in Input, digest string) (*Output, error) {
-	d, err := newSigning(node, in)
+	d, err := newDecision(node, in)
 	if err != nil {
 		return nil, err
 	}

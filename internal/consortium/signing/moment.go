@@ -37,7 +37,6 @@ type moment struct {
 	voters           map[string][]synod.MemberID // by proposal, if the node lists them
 	memberList, info []byte                      // the responses that say who holds shares
 
-	carries  bool // the node stores signed statements
 	messages [][]byte
 	groups   succession.Groups // of messages, once follow has needed them
 	chains   map[*succession.Consortium]*succession.Chain
@@ -87,7 +86,7 @@ func (m *moment) readRoot() error {
 	}
 	switch {
 	case synod.HasStatus(err, statusNotFound):
-		return refuse(ReasonUnsupported, "the node serves no signed roots: it is of CCF, or of a release before 0.3.0")
+		return refuse(ReasonUnsupported, "the node serves no signed roots: it is of CCF, or its release of Synod is too old")
 	case synod.HasStatus(err, statusUnavailable):
 		return refuse(ReasonAgain, "the node has no committed root yet: %v", err)
 	case err != nil:
@@ -150,13 +149,9 @@ func (m *moment) checkCommitted() error {
 
 func (m *moment) readMessages() error {
 	body, err := get(m.node, succession.Path)
-	if synod.HasStatus(err, statusNotFound) {
-		return nil
-	}
 	if err != nil {
 		return err
 	}
-	m.carries = true
 	m.messages, err = succession.ParseList(body)
 	return err
 }

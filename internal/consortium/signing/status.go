@@ -16,8 +16,6 @@ type Status struct {
 	Members []succession.Member `json:"members"`
 	// MembersDigest is what Confirm takes.
 	MembersDigest string `json:"members_digest"`
-	// Carries is false for a node that is too old to store signatures.
-	Carries bool `json:"carries_successions"`
 	// Recovery is about the recovery that has made the present key, or nil.
 	Recovery *Progress `json:"recovery,omitempty"`
 	// Signed has all successions and members that have a valid signature, oldest first.
@@ -69,7 +67,7 @@ func ReadStatus(node *evidence.Gatherer, certificate string, policy *evidence.Po
 	if err != nil {
 		return nil, err
 	}
-	s := &Status{Key: m.key, Members: m.members, MembersDigest: Digest(m.members), Carries: m.carries}
+	s := &Status{Key: m.key, Members: m.members, MembersDigest: Digest(m.members)}
 	file := consortiumOf(policy)
 	if file != nil {
 		err = s.compare(m, file)

@@ -12,7 +12,7 @@ import (
 // Succeed returns all that a member can sign without being asked: the successions to the present key, and
 // its earlier statements that the service lacks. It can be repeated, also on a service without a recovery.
 func Succeed(node *evidence.Gatherer, in Input, want Recovery) (*Output, error) {
-	d, err := newSigning(node, in)
+	d, err := newDecision(node, in)
 	if err != nil {
 		return nil, err
 	}

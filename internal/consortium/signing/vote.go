@@ -31,7 +31,7 @@ func VoteUnread(node *evidence.Gatherer, in Input, proposalID string, body []byt
 }
 
 func vote(node *evidence.Gatherer, in Input, proposalID string, body []byte, read bool) (*Output, error) {
-	d, err := newSigning(node, in)
+	d, err := newDecision(node, in)
 	if err != nil {
 		return nil, err
 	}

@@ -46,7 +46,7 @@ func TestUndoneRemovalsAreTasks(t *testing.T) {
 		in := &Input{
 			Status: tables.ServiceOpen, Members: []Member{{ID: "a", Key: "a", IsRecordBehind: true}},
 			Electorate: &tally.Electorate{Rules: rules.Rules{Voting: rules.Default}, Members: []tally.Member{{ID: "a", Active: true}}},
-			Signatures: &signing.Status{Carries: true, Members: members("a")},
+			Signatures: &signing.Status{Members: members("a")},
 		}
 		for _, r := range removal.Of(proposalOf(test.decided...)) {
 			if !r.Holds(test.rows) {

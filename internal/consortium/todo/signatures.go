@@ -13,7 +13,7 @@ import (
 // tasks, because its command does the later ones too.
 func (in *Input) signatures() []Task {
 	s := in.Signatures
-	if s == nil || !s.Carries {
+	if s == nil {
 		return nil
 	}
 	var tasks []Task

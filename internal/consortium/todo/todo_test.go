@@ -138,7 +138,7 @@ func TestList(t *testing.T) {
 		in := &Input{
 			Status: tables.ServiceOpen, Certificate: present, Nodes: []string{"n"},
 			Electorate: &tally.Electorate{Rules: rules.Rules{Voting: rules.Default}},
-			Signatures: &signing.Status{Carries: true, Members: members("abc")},
+			Signatures: &signing.Status{Members: members("abc")},
 		}
 		for _, key := range keys("abc") {
 			in.Members = append(in.Members, Member{ID: synod.MemberID(key), Key: key})

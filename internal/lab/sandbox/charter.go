@@ -39,7 +39,7 @@ func (s *sandbox) writeCharter() ([]byte, error) {
 func (r *service) writeTrustFile(ctx context.Context) error {
 	file, err := records.TrustFile(ctx, r.members.Client, nil)
 	if reason := signing.ReasonOf(err); reason == signing.ReasonNotMember || reason == signing.ReasonUnsupported {
-		return nil // all members are operators, or the node is of an earlier release
+		return nil // all members are operators, or the node is of CCF
 	}
 	if err != nil {
 		return err

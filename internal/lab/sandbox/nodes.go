@@ -99,12 +99,12 @@ func (r *service) startOther(i int, target string) error {
 		return err
 	}
 	cfg := r.s.config(i, o.Dir, launcher.JoinCommand(target, r.first.CertificateFile()))
-	if o.Reader { // binaries of earlier releases do not know the key
+	if o.Reader { // CCF's binaries do not know the key
 		cfg.Set("command.join.reader", true)
 	}
 	r.s.complete(cfg)
 	options := r.s.processOptions(i)
-	// After a recovery, it joins from a snapshot. An application of release 0.1.0 refuses the key.
+	// After a recovery, it joins from a snapshot. CCF's binaries refuse the key, and ignore the variable.
 	if cfg.Get("ledger.fetch_missing_files") == nil {
 		options.Env = append(options.Env, "SYNOD_FETCH_MISSING_FILES=true")
 	}

@@ -11,7 +11,6 @@ import (
 
 	"synod"
 	"synod/client"
-	"synod/internal/base/hint"
 	"synod/internal/ledgerapp/wire"
 	"synod/internal/ledgerapp/wire/manifest"
 	"synod/internal/verify/report"

@@ -12,7 +12,6 @@ import (
 	"testing"
 	"time"
 
-	"synod/internal/base/hint"
 	"synod/internal/lab/testkit"
 	"synod/internal/ledgerapp/wire"
 )

@@ -46,7 +46,7 @@ type session struct {
 	ID    string    `json:"i"`
 	Token string    `json:"t,omitempty"` // with which the user signed in: the store never has it
 	Until time.Time `json:"u"`
-	Key   string    `json:"k,omitempty"` // "" of pages that give none: those of earlier releases
+	Key   string    `json:"k,omitempty"` // "" if the caller has given none
 
 	who     azure.Principal // as of now
 	stored  model.Session

@@ -3,7 +3,6 @@ package ending
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"net/http"
 	"slices"
@@ -29,9 +28,6 @@ const (
 	ReasonIssuerBundle = "IssuerBundle" // the CA certificates for that end
 	ReasonUsers        = "Users"
 )
-
-// ErrOldNode means that a node does not list the users that expire. The other warnings are complete.
-var ErrOldNode = errors.New("a node of release 0.5.0 or earlier does not say which users expire")
 
 // Warning announces one end.
 type Warning struct {
@@ -60,8 +56,8 @@ func Read(ctx context.Context, c *client.Client, now time.Time) ([]Warning, erro
 	}
 	var expiring nodewire.Expiring
 	_, err = c.Get(ctx, "/node/expiry", &expiring)
-	if synod.HasStatus(err, http.StatusNotFound) {
-		err = ErrOldNode
+	if synod.HasStatus(err, http.StatusNotFound) { // CCF has no such route
+		err = nil
 	}
 	all = append(all, OfUsers(expiring.Users)...)
 	urgency := []string{ReasonShippers, ReasonIssuerKeys, ReasonIssuerBundle, ReasonUsers}

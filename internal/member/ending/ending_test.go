@@ -2,7 +2,6 @@ package ending
 
 import (
 	"encoding/json"
-	"errors"
 	"net/http"
 	"net/http/httptest"
 	"slices"
@@ -34,7 +33,7 @@ func read(t *testing.T, responses object) ([]Warning, error) {
 	return Read(t.Context(), c, time.Now())
 }
 
-func TestIssuersAreAnnouncedAlsoByAnOldNode(t *testing.T) {
+func TestIssuersAreAnnouncedAlsoByANodeOfCCF(t *testing.T) {
 	lasting := func(days int) string {
 		return testkit.Must(identity.NewUser("ca", identity.Secp256r1, time.Now().AddDate(0, 0, days-365))).CertPEM
 	}
@@ -50,7 +49,7 @@ func TestIssuersAreAnnouncedAlsoByAnOldNode(t *testing.T) {
 	for _, w := range all {
 		got = append(got, w.ID)
 	}
-	if !errors.Is(err, ErrOldNode) || !slices.Equal(got, []string{"issuer b", "bundle ends"}) {
+	if err != nil || !slices.Equal(got, []string{"issuer b", "bundle ends"}) {
 		t.Errorf("got %q and %v", got, err)
 	}
 }

@@ -338,7 +338,7 @@ var fieldNames = map[string]string{
 	"authn_policies": "who may call", "js_module": "file", "js_function": "function",
 	"forwarding_required": "forwarding", "max_heap_bytes": "memory limit in bytes", "max_stack_bytes": "stack limit in bytes", "max_execution_time_ms": "time limit in ms",
 	"log_exception_details": "exceptions in the log", "return_exception_details": "exceptions in responses",
-	"cose_only":      "COSE only (a smaller ledger that does not show which node signed; nodes and tools of earlier releases cannot read it)",
+	"cose_only":      "COSE only (a smaller ledger that does not show which node signed)",
 	"period_seconds": "period in seconds", "up_to": "last transaction to delete",
 	"maximum_node_certificate_validity_days": "longest validity of node certificates in days", "maximum_service_certificate_validity_days": "longest validity of the service certificate in days",
 }

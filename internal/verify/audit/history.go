@@ -31,9 +31,6 @@ const (
 	eventMax   = 64 << 20
 	// rowMax bounds a certificate, an endorsement, a ballot and a member's data, in bytes.
 	rowMax = 64 << 10
-	// shortLedger is the length up to which the feed also has signatures. The last one shows at once
-	// that the history is complete. Without them, a node of release 0.5.0 says so after ten seconds.
-	shortLedger = 20_000
 	// actionsMax is how many names of a proposal's actions are kept.
 	actionsMax = 20
 )
@@ -105,9 +102,6 @@ func fetchHistory(ctx context.Context, node Node, upTo synod.TxID) (*History, er
 	wanted := slices.Concat(joinTables, otherTables, readers.Tables())
 	slices.Sort(wanted)
 	wanted = slices.Compact(wanted) // a node takes at most 32 names
-	if upTo.SeqNo <= shortLedger {
-		wanted = append(wanted, tables.COSESignatures)
-	}
 	path := "/node/changes?since=start&maps=" + strings.Join(wanted, ",")
 	status, body, err := open(ctx, node, path)
 	if err != nil {

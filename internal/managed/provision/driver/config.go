@@ -42,8 +42,8 @@ type Layout struct {
 	PreviousCertificateFile, PreviouslySealedDir, SealedResumeWait string
 }
 
-// Config returns a node's configuration. It is not the node's own type, which would write keys that earlier releases
-// refuse. A change here also changes the launch documents of new images.
+// Config returns a node's configuration. It is not the node's own type, which would write keys that the last release
+// refuses. A change here also changes the launch documents of new images.
 func (s NodeSpec) Config(l Layout) map[string]any {
 	output := object{
 		"node_certificate_file": "node_cert.pem", "pid_file": "node.pid",

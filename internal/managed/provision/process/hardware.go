@@ -44,7 +44,6 @@ var variable = regexp.MustCompile(`\$([A-Za-z_][A-Za-z0-9_]*)`)
 // environment returns the environment of nodes. It has nothing but the variables that they need to
 // find files about the machine, and servers. Without attestation, nodes are virtual on all machines.
 func environment(attestation json.RawMessage) []string {
-	// These are no keys of the configuration, because a network may run an earlier release, which would refuse them.
 	env := append(transport.ProxyEnvironment(), "SYNOD_FETCH_MISSING_FILES=true", "SYNOD_LARGE_LEDGER_FILES=true")
 	if attestation == nil {
 		return append(env, "CCF_PLATFORM_OVERRIDE=Virtual")

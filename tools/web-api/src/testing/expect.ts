@@ -44,7 +44,7 @@ for (const name of ['toThrow', 'toThrowError']) {
   })
 }
 
-// The rest accepts what tests for Synod 0.3.0 rely on, and the library refuses.
+// The rest accepts more than the library does, as docs/reference/javascript.md says.
 
 // toThrow looks for a text also in a thrown value that has no message.
 adapt('toThrow', (assertion, got, want, original) => {
