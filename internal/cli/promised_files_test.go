@@ -20,6 +20,7 @@ import (
 var releasedValues = map[string][]string{
 	"0.4.0": {"SEEN=4.89", "KEY=bc1192157155", "LAST=2.46", "HOST_DATA=6e99015d", "ENTRIES=6", "ENTRIES_AFTER=7"},
 	"0.5.0": {"SEEN=4.104", "KEY=19396e85c24f", "LAST=2.48", "HOST_DATA=2098f03a", "ENTRIES=7", "ENTRIES_AFTER=8"},
+	"0.6.0": {"SEEN=4.97", "KEY=ed220f8f89d5", "LAST=2.48", "HOST_DATA=5caf37c0", "ENTRIES=7", "ENTRIES_AFTER=8"},
 }
 
 // TestPromisedFilesKeepTheirMeaning runs today's commands on the files of testdata/release-*/README.md.

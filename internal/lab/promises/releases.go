@@ -7,7 +7,7 @@ import (
 
 // Releases are the versions of docs/compatibility.md, oldest first. Directories named release-VERSION
 // have what they stored.
-var Releases = []string{"0.1.0", "0.2.0", "0.3.0", "0.4.0", "0.5.0"}
+var Releases = []string{"0.1.0", "0.2.0", "0.3.0", "0.4.0", "0.5.0", "0.6.0"}
 
 // Since returns the releases from a version on: those that store what came with it.
 func Since(version string) []string { return Releases[slices.Index(Releases, version):] }

@@ -13,7 +13,7 @@ import (
 // TestPromisedFormatOfEachReleaseUnseals opens what each release sealed, with the key of its
 // binary.
 func TestPromisedFormatOfEachReleaseUnseals(t *testing.T) {
-	rekeyed := map[string]synod.SeqNo{"0.1.0": 42, "0.2.0": 41, "0.3.0": 42, "0.4.0": 42, "0.5.0": 44}
+	rekeyed := map[string]synod.SeqNo{"0.1.0": 42, "0.2.0": 41, "0.3.0": 42, "0.4.0": 42, "0.5.0": 44, "0.6.0": 44}
 	for _, version := range promises.Releases {
 		t.Run(version, func(t *testing.T) { wantSealed(t, "../../node/testdata/release-"+version, rekeyed[version]) })
 	}

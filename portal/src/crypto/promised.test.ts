@@ -17,6 +17,7 @@ test.each([
   ['0.3.0', '716c273e2e58c184b292157f406a18e79c0dbea0c48656c749e0347ab1e463c7'],
   ['0.4.0', '02947cf330e7c7eb4758f9a686903e3b557c77450926b0549f65dfcf30c9099d'],
   ['0.5.0', '2e15376bc3bfb65591363627bc2a924921e5b669f1f468984f07b3cbe8dc1da6'],
+  ['0.6.0', '1a2006f325d328d58261ee8bda0d6993e23702bd276d2c073385969ba6ee932b'],
 ])('a key file of %s opens: it signs, and decrypts a recovery share', async (version, memberId) => {
   const file = read(version, 'member.pem')
   const member = await openKeyFile(file, 'correct horse battery staple') // which signs once to try

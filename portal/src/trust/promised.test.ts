@@ -73,7 +73,7 @@ async function followAfter(committed: string, responses: Responses = nodes.hones
   return followTo('bank', node.key)
 }
 
-describe.each(['0.4.0', '0.5.0'])('the database of %s', version => {
+describe.each(['0.4.0', '0.5.0', '0.6.0'])('the database of %s', version => {
   beforeEach(() => load(version))
 
   test('the passphrase unlocks the member, and the user who has its key', async () => {
@@ -151,8 +151,8 @@ describe.each(['0.4.0', '0.5.0'])('the database of %s', version => {
   })
 })
 
-test('the trusted state of 0.5.0 has the earlier key and the undecided vote', async () => {
-  load('0.5.0')
+test.each(['0.5.0', '0.6.0'])('the trusted state of %s has the earlier key and the undecided vote', async version => {
+  load(version)
   const pin = (await db.pin('bank'))!
   await db.putPin({ ...pin, before: [] })
   const seen = await allSeen()
@@ -160,8 +160,8 @@ test('the trusted state of 0.5.0 has the earlier key and the undecided vote', as
   expect(seen[pin.key].votes).toEqual([{ proposal: '7'.repeat(64), actions: ['remove_user'] }])
 })
 
-test('the consent of 0.5.0 still names the verdict', async () => {
-  load('0.5.0')
+test.each(['0.5.0', '0.6.0'])('the consent of %s still names the verdict', async version => {
+  load(version)
   const [approved] = Object.values(await approvalsOf('bank', nodes.honest.key))
   expect(consentOf(approved).verdict).toBe((await review(nodes.honest)).id)
 })

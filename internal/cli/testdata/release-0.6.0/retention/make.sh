@@ -72,7 +72,7 @@ wait
 
 synod ledger verify ledger --checkpoint plain.json
 synod ledger verify ledger --checkpoint governance.json --governance
-synod ledger verify ledger --checkpoint trusted.json --policy trust.json --service-cert ''
+env -u SYNOD_SERVICE_CERT synod ledger verify ledger --checkpoint trusted.json --policy trust.json
 echo "{\"Replace\": {\"$checkout/unconfirmed/main.go\": \"$here/unconfirmed.go.txt\"}}" > overlay.json
 go -C "$checkout" run -overlay "$PWD/overlay.json" ./unconfirmed "$PWD"
 find . -name '*.lock' -delete
