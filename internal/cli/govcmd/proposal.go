@@ -59,7 +59,6 @@ signed; see synod proposal submit.`,
 	failIfOpen := c.Flags().Bool("fail-if-open", false, "exit with code 6 if the proposal needs more votes")
 	off := propose.NewOffline(c)
 	propose.AddReasonFlags(c)
-	command.AddYes(c)
 	checkFreeze := newFreezeCheck(env, c)
 	c.RunE = func(cmd *cobra.Command, a []string) error {
 		body, err := proposalFrom(env, cmd, a, *action, *arg)

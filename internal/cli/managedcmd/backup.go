@@ -188,7 +188,6 @@ server, they also vote to replace the operator member.
 	from := f.String("from", "", "address of the store (default: that of the backup's network)")
 	asOf := addAsOf(c)
 	inPlace := f.Bool("in-place", false, "replace the existing network")
-	f.BoolP("yes", "y", false, "changes nothing, because this command asks no question")
 	nodes := f.Int("node-count", 0, "number of nodes, not with --in-place (default: as before)")
 	location := f.StringP("location", "l", "", "location of the network, a label")
 	noWait := f.Bool("no-wait", false, "do not wait for the end of the operation")

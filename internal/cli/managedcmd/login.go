@@ -126,10 +126,11 @@ func (s *signIn) confirm(cmd *cobra.Command, offer api.Login, store login.Store)
 	for _, other := range sharing {
 		command.Warn(s.env, "your sign-in for %s has the same issuer and client, so this server could act as you there. Continue only if the same people run both servers", other)
 	}
-	if len(sharing) > 0 && !s.env.Interactive() && !cmd.Flags().Changed("yes") {
-		return hint.Add(errors.New("nobody has confirmed this warning"), "to continue, run the command on a terminal, or pass --yes")
+	const question = "Sign in at this issuer, and send this server a token for this client?"
+	if len(sharing) > 0 {
+		return command.ConfirmWarning(s.env, cmd, question)
 	}
-	return command.Confirm(s.env, cmd, "Sign in at this issuer, and send this server a token for this client?")
+	return command.Confirm(s.env, cmd, question)
 }
 
 func (s *signIn) atIssuer(ctx context.Context, offer api.Login) (*login.Session, error) {

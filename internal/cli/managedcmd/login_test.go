@@ -259,7 +259,7 @@ func TestAnotherServerGetsNoTokenOfASignIn(t *testing.T) {
 	other.wantNoToken(t)
 
 	ann.answer = ""
-	ann.fails("login --server "+other.URL, "nobody has confirmed this warning")
+	ann.fails("login --server "+other.URL, "nobody has confirmed the warning")
 	for want, offer := range map[string]api.Login{
 		"which is no HTTPS address": {Issuer: "http://login.example", ClientID: "cli"},
 		"names the issuer":          {Issuer: "https://login.company.example@other.example", ClientID: "cli"},
