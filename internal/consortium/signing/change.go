@@ -37,6 +37,19 @@ func (m *moment) statementsOf(proposal string) []*succession.Signed {
 	return found
 }
 
+// provesMembersBySets is provesMembers without the changes, and with nobody awaited. A trust file that 0.4.0 has
+// written counts inactive members too, so it may follow only through signed sets.
+func (m *moment) provesMembersBySets(c *succession.Consortium) bool {
+	present := succession.Keys(m.members)
+	if slices.Equal(present, succession.Keys(c.Members)) {
+		return true
+	}
+	released := *c
+	released.SetAwaited(nil)
+	chain, err := released.Follow(slices.DeleteFunc(slices.Clone(m.messages), succession.IsChange))
+	return err == nil && chain.HasMembers(present)
+}
+
 // isMissed reports whether a trust file that is older than the member's record may lack its signature under the
 // present members. A member who was admitted before them, and has activated after them, has no such file. So each
 // set with this member that a vote has signed stands for one. So does the set before a change: nobody signs the founders.
@@ -58,7 +71,7 @@ func (d *decision) isMissed() bool {
 		for _, key := range keys {
 			file.Members = append(file.Members, succession.Member{Key: key})
 		}
-		if !d.provesMembers(file) {
+		if !d.provesMembersBySets(file) {
 			return true
 		}
 	}

@@ -216,6 +216,9 @@ func (d *decision) advance() {
 	case d.provesMembers(known):
 		// From here on, the service cannot bring back an earlier set.
 		d.believe(d.members, d.awaitedAfter(known))
+		if !d.in.Keeper && !d.provesMembersBySets(known) {
+			d.signMembers(d.members, "", false)
+		}
 	case d.provesKey(known, d.key):
 		r.Consortium = known // its floor stays, so that the signatures so far still count
 		d.out.Unproven = changeOf(known.Members, d.members)
