@@ -179,7 +179,7 @@ func (w *world) findsExpiredUser(m member) {
 	w.vote(w.client("net1"), client.Action{Name: "set_user", Args: map[string]any{"cert": ann.CertPEM}}, m)
 	var found []reminders.Credential
 	w.eventually(time.Minute, "the expired user", func() bool {
-		found = new(reminders.Users).OfNetwork(w.t.Context(), w.network("net1"), nil, time.Now())
+		found = reminders.OfNetwork(w.t.Context(), w.network("net1"), nil, time.Now())
 		return strings.Contains(found[0].Name, `"ann"`) && found[0].End.Before(time.Now())
 	}, func() any { return found })
 }

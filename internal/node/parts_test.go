@@ -21,7 +21,7 @@ func TestEachPartGetsItsDependencies(t *testing.T) {
 	}
 	// These are the parts' own state, which a new service does not have before it runs.
 	want := []string{
-		"founder.first", "initial.Evidence", "initial.File", "loader.Evidence", "loader.File",
+		"client.Releases", "founder.first", "initial.Evidence", "initial.File", "loader.Evidence", "loader.File",
 		"peers.verifier", "recovery.Previous", "scrubber.pass", "sealer.dir", "snapshotter.settled",
 	}
 	if got := n.NilFields(); !slices.Equal(got, want) {
