@@ -116,7 +116,8 @@ func (c *Checked) checkKnown(compare comparison, rivals []*Saved) (err error) {
 // still be one that waits for the founder, so the newest such network's charter decides.
 func (c *Checked) checkUnknown(compare comparison, candidates []*Saved) (err error) {
 	for _, other := range candidates {
-		if !other.awaits(c.members) || (other.Refused && !other.namesCode()) {
+		isAnothers := slices.Contains(other.OtherKeys, c.key)
+		if !other.awaits(c.members) || isAnothers || (other.Refused && !other.namesCode()) {
 			continue
 		}
 		err = c.enforce(compare, other)
