@@ -22,13 +22,6 @@ const hasRead = (v: Verdict, c: Consent): boolean => c.verdict === v.id && c.los
 export const isAnswered = (v: Verdict, c: Consent): boolean =>
   (!hasOthers(v) || hasRead(v, c)) && (!isCopy(v) || !!c.copy || !!c.replace_original)
 
-export const Findings = ({ list }: { list?: Finding[] }) =>
-  !!list?.length && (
-    <Notice tone="attention">
-      <Notices list={list} />
-    </Notice>
-  )
-
 // Notices are no warnings, and need no answer.
 export const Notices = ({ list }: { list?: Finding[] | null }) =>
   list?.map(({ text }) => (

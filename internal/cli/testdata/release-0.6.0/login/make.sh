@@ -7,6 +7,7 @@ checkout=$(realpath "$1")
 mkdir "$2"
 OUT=$(realpath "$2")
 echo "{\"Replace\": {\"$checkout/internal/cli/managedcmd/make_test.go\": \"$here/make.go.txt\"}}" > "$OUT/overlay.json"
-OUT=$OUT go -C "$checkout" test -overlay "$OUT/overlay.json" -vet=off -count=1 -run '^TestMake$' ./internal/cli/managedcmd
+export OUT
+go -C "$checkout" test -overlay "$OUT/overlay.json" -vet=off -count=1 -run '^TestMake$' ./internal/cli/managedcmd
 rm "$OUT/overlay.json"
 find "$OUT" -name '*.lock' -delete
