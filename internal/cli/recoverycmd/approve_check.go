@@ -14,6 +14,7 @@ import (
 	"synod/internal/consortium/recovery"
 	"synod/internal/consortium/signing"
 	"synod/internal/crypto/trusted"
+	"synod/internal/member/ask"
 	"synod/internal/member/candidate"
 	"synod/internal/member/records"
 	"synod/internal/trust/succession"
@@ -62,6 +63,11 @@ func (a *approveCommand) connect(ctx context.Context) error {
 		return fmt.Errorf("%w: %w", errNoService, err)
 	}
 	a.client = cl
+	err = ask.CheckRelease(ctx, cl)
+	if err != nil {
+		a.disconnect()
+		return err
+	}
 	service, err := trusted.Parse(cl.ServiceCertificate())
 	if err != nil {
 		return err
