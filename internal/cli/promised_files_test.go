@@ -16,11 +16,12 @@ import (
 )
 
 // releasedValues has the variables by which the scripts know a release's files: the last transaction that Alice's
-// keeper has seen, and the ledger's key, last transaction, node binary, and entries before and after one more.
+// keeper has seen, the ledger's key, last transaction, node binary, and entries before and after one more, and the
+// constitution in Dave's charter.
 var releasedValues = map[string][]string{
-	"0.4.0": {"SEEN=4.89", "KEY=bc1192157155", "LAST=2.46", "HOST_DATA=6e99015d", "ENTRIES=6", "ENTRIES_AFTER=7"},
-	"0.5.0": {"SEEN=4.104", "KEY=19396e85c24f", "LAST=2.48", "HOST_DATA=2098f03a", "ENTRIES=7", "ENTRIES_AFTER=8"},
-	"0.6.0": {"SEEN=4.97", "KEY=ed220f8f89d5", "LAST=2.48", "HOST_DATA=5caf37c0", "ENTRIES=7", "ENTRIES_AFTER=8"},
+	"0.4.0": {"SEEN=4.89", "KEY=bc1192157155", "LAST=2.46", "HOST_DATA=6e99015d", "ENTRIES=6", "ENTRIES_AFTER=7", "CONSTITUTION=720620253270"},
+	"0.5.0": {"SEEN=4.104", "KEY=19396e85c24f", "LAST=2.48", "HOST_DATA=2098f03a", "ENTRIES=7", "ENTRIES_AFTER=8", "CONSTITUTION=720620253270"},
+	"0.6.0": {"SEEN=4.97", "KEY=ed220f8f89d5", "LAST=2.48", "HOST_DATA=5caf37c0", "ENTRIES=7", "ENTRIES_AFTER=8", "CONSTITUTION=110d2760e5ed"},
 }
 
 // TestPromisedFilesKeepTheirMeaning runs today's commands on the files of testdata/release-*/README.md.
