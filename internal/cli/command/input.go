@@ -91,7 +91,7 @@ func readPolicy(env *Env, name string) (*evidence.Policy, []byte, error) {
 	return nil, nil, fmt.Errorf("%s: %w", InputName(name), err)
 }
 
-// keyFileMax keeps the search for a key, which only improves a message, from taking seconds.
+// keyFileMax keeps the search for a key from taking seconds.
 const keyFileMax = 1 << 20
 
 // isKeyFile is false for a damaged trust file, although that has a certificate inside.

@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 
 	"synod/internal/base/textfile"
+	"synod/internal/crypto/leak"
 	"synod/internal/store/wholefile"
 	"synod/internal/trust/evidence"
 )
@@ -46,6 +47,10 @@ func KeepTrusted(stderr io.Writer, name string, next []byte) error {
 
 func isTrusted(content []byte) bool {
 	if textfile.HasKey(content) {
+		return true
+	}
+	// Package leak also finds a private key in a form that no command reads, such as a Java key store.
+	if len(content) <= keyFileMax && leak.Check("", content) != nil {
 		return true
 	}
 	_, err := evidence.ParsePolicy(content)
