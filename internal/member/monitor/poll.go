@@ -209,7 +209,7 @@ func (m *Monitor) verifyAllNodes(ctx context.Context, state *State) error {
 		node, err := m.connect(ctx, url, known)
 		if err == nil && !m.hasFollowed {
 			refusal := ask.CheckRelease(ctx, node.Client())
-			if errors.As(refusal, new(*oldest.Error)) {
+			if refusal != nil {
 				node.Close()
 				return refusal
 			}
