@@ -90,6 +90,7 @@ const (
 	CodeProposalFailedToValidate     = "ProposalFailedToValidate"
 	CodeStateDigestMismatch          = "StateDigestMismatch"
 	CodeTransactionCommitAttempts    = "TransactionCommitAttemptsExceedLimit"
+	CodeTransactionOutcomeUnknown    = "TransactionOutcomeUnknown"
 	CodeTransactionReplicationFailed = "TransactionReplicationFailed"
 	CodeVoteNotFound                 = "VoteNotFound"
 	CodeVoteAlreadyExists            = "VoteAlreadyExists"

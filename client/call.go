@@ -110,7 +110,7 @@ func (s *Service) Write(ctx context.Context, path string, in, out any, opts ...C
 }
 
 // Read is Call for a GET. It decodes the response into out, which may be nil. What it returns is
-// committed, but a follower may not have the newest writes yet.
+// committed, and an application's data is current.
 func (s *Service) Read(ctx context.Context, path string, out any, opts ...CallOption) (*Result, error) {
 	return s.callJSON(ctx, Request{Path: path}, out, opts)
 }

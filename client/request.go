@@ -36,7 +36,8 @@ type Wait string
 
 // The values of Wait.
 const (
-	WaitNone      Wait = ""          // response once the transaction is ordered
+	WaitNone      Wait = ""          // the node's default, which is that of WaitCommitted unless its host has changed it
+	WaitOrdered   Wait = "ordered"   // response once the transaction is ordered, when it can still be lost
 	WaitCommitted Wait = "committed" // response once it is committed, at most 10 s
 	WaitReceipt   Wait = "receipt"   // the same, with the receipt in the response
 )
@@ -62,7 +63,7 @@ type Response struct {
 	Body   []byte
 	// TxID is the transaction of the response; zero if it has none.
 	TxID synod.TxID
-	// TxStatus is the status of TxID, if the request asked the service to wait;
+	// TxStatus is the status of TxID, if the service has waited for the commit;
 	// otherwise "".
 	TxStatus synod.TxStatus
 	// Receipt is the receipt's JSON when it was asked for, or nil.

@@ -38,6 +38,8 @@ for name in cddl doc samples tests python js src; do
 done
 cp "$tree/tests/config.jinja" "$tree/python/utils/keygenerator.sh" "$tree/python/utils/submit_recovery_share.sh" "$build/"
 chmod +x "$build"/*.sh
+# Some of CCF's tests need a response before the commit, or a read without a quorum.
+[ -n "${SYNOD_DEFAULT_TIMING-}" ] || sed -i '0,/^{$/s//{"early_responses": true,/' "$build/config.jinja"
 # The package's command-line tools, without installing the package.
 for tool in ccf_cose_sign1:sign_cli ccf_cose_sign1_prepare:prepare_cli ccf_cose_sign1_finish:finish_cli; do
   printf '#!/bin/sh\nexec "%s" -c "import ccf.cose; ccf.cose.%s()" "$@"\n' "$venv/bin/python3" "${tool#*:}" >"$stage/bin/${tool%:*}"

@@ -375,7 +375,7 @@ func (r *run) checkRegisters(t *truth, counts map[string]int) []error {
 	for _, o := range r.workload.history {
 		op := linearize.Operation{Write: o.write(), Key: o.Key, Value: o.Value, Call: int64(o.Call), Return: int64(o.Return)}
 		switch _, happened := t.values[o.Value]; {
-		case o.Kind == kindLinearizable && o.ok(), o.write() && o.ok() && o.Status == string(synod.TxCommitted):
+		case o.ok() && (o.Kind == kindLinearizable || o.Kind == kindCommitted): // only the HTTP status, as curl sees it
 		case o.write() && happened:
 			op.Outcome = linearize.Unknown // when it was committed, nobody was told
 		default:

@@ -26,10 +26,10 @@ import (
 type kind string
 
 const (
-	kindPlain        kind = "write"           // acknowledged once it is ordered
-	kindCommitted    kind = "write committed" // x-synod-wait: committed
-	kindRead         kind = "read"
-	kindLinearizable kind = "read linearizable" // x-synod-consistency
+	kindPlain        kind = "write"             // x-synod-wait: ordered
+	kindCommitted    kind = "write committed"   // no header
+	kindRead         kind = "read"              // x-synod-consistency: local
+	kindLinearizable kind = "read linearizable" // no header
 	kindStatus       kind = "status"            // of an earlier write: /node/tx
 )
 
@@ -102,11 +102,11 @@ func (c *session) do(o *operation, within time.Duration, now func() time.Duratio
 		panic(err) // keys are letters and digits
 	}
 	switch o.Kind {
-	case kindCommitted:
-		req.Header.Set("x-synod-wait", "committed")
-	case kindLinearizable:
-		req.Header.Set("x-synod-consistency", "linearizable")
-	case kindPlain, kindRead, kindStatus:
+	case kindPlain:
+		req.Header.Set("x-synod-wait", "ordered")
+	case kindRead:
+		req.Header.Set("x-synod-consistency", "local")
+	case kindCommitted, kindLinearizable, kindStatus:
 	}
 	o.Call = now()
 	resp, text, err := c.ask(req, within)

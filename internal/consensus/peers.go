@@ -316,15 +316,24 @@ func (r *Replica) ReadIndex(ctx context.Context) (synod.SeqNo, error) {
 	return 0, ErrStopped
 }
 
-func (r *Replica) startRead(q *read) {
+// startRead starts a read, and all others that wait. They share one request, which costs a round of heartbeats.
+func (r *Replica) startRead(first *read) {
+	started := []*read{first}
+	for range len(r.reads) {
+		started = append(started, <-r.reads)
+	}
 	if r.Role().Leader == 0 {
-		q.err <- ErrNoPrimary
+		for _, q := range started {
+			q.err <- ErrNoPrimary
+		}
 		return
 	}
-	r.forgetReads()
 	r.askIndex()
-	q.key = r.readKey
-	r.waitingReads = append(r.waitingReads, q)
+	for _, q := range started {
+		r.forgetReads()
+		q.key = r.readKey
+		r.waitingReads = append(r.waitingReads, q)
+	}
 }
 
 // askIndex asks the leader for the position that all waiting reads must see.

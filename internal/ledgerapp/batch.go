@@ -97,7 +97,7 @@ func (f *front) appendBatch(req *app.Request, next func(*app.Request) *app.Respo
 	if resp.Status == 200 {
 		f.counters.batchEntries.Add(int64(b.entries))
 		f.counters.shippers.add(req)
-	} else if errorIn(resp).Code == wire.CodeOutcomeUnknown {
+	} else if errorIn(resp).Code == synod.CodeTransactionOutcomeUnknown {
 		f.counters.interruptedBatches.Add(1)
 	}
 	return resp
@@ -194,8 +194,9 @@ func (b *batch) write(all entries) *app.Response {
 		waits := b.packed || b.ordered+lines == b.count
 		resp = b.send(b.entryStep(contents, waits))
 		id, err := synod.ParseTxID(resp.Header.Get(app.TransactionHeader))
+		isPending := resp.Status == 424
 		switch {
-		case resp.Status >= 300 && resp.Status < 500 && b.ordered == 0:
+		case resp.Status >= 300 && resp.Status < 500 && !isPending && b.ordered == 0:
 			return unwritten(resp)
 		case resp.Status == 503 && b.ordered == 0 && hasNoEffect(resp):
 			return resp
@@ -203,7 +204,7 @@ func (b *batch) write(all entries) *app.Response {
 			return resp
 		case resp.Status == 410 && b.replayed == b.entries: // the key has expired, so no retry can help
 			return resp
-		case resp.Status != 204 || err != nil:
+		case resp.Status != 204 && !isPending || err != nil:
 			return b.interrupted(resp, errorIn(resp).Message)
 		case b.ordered == 0:
 			b.first = id
@@ -216,8 +217,8 @@ func (b *batch) write(all entries) *app.Response {
 		if resp.Header.Has(replayedHeader) {
 			b.replayed++
 		}
-		if waits && synod.TxStatus(resp.Header.Get(statusHeader)) != synod.TxCommitted {
-			resp.Status = 504
+		if isPending {
+			resp.Status = 504 // a shipper drops its batch after a status below 500
 			return b.interrupted(resp, "The last one is not committed yet.")
 		}
 	}
@@ -232,6 +233,7 @@ func hasNoEffect(resp *app.Response) bool {
 // entryStep returns the request that writes the next entry.
 func (b *batch) entryStep(contents []byte, waits bool) *app.Request {
 	step := b.step(b.header(stepLine), contents)
+	step.Header.Set(waitHeader, "ordered")
 	if waits {
 		step.Header.Set(waitHeader, "committed")
 	}
@@ -301,7 +303,7 @@ func (b *batch) interrupted(resp *app.Response, cause string) *app.Response {
 	if b.key != nil {
 		advice = "Send the batch again with the same Idempotency-Key; this writes only what is missing."
 	}
-	e := synod.Errorf(503, wire.CodeOutcomeUnknown, "The batch is not confirmed: %d of its %d %s got a transaction", b.ordered, b.count, unit)
+	e := synod.Errorf(503, synod.CodeTransactionOutcomeUnknown, "The batch is not confirmed: %d of its %d %s got a transaction", b.ordered, b.count, unit)
 	if b.ordered > 0 {
 		e.Message += ", from " + b.first.String() + " to " + b.last.String()
 	}

@@ -185,7 +185,7 @@ func TestABatchStopsWhenItsWriterLosesTheRole(t *testing.T) {
 			tx.Put(granted.Name(), []byte(f.id("writer")), []byte(`{"roles":["Reader"]}`))
 		}
 	})
-	wantMessage(t, f.As("writer").Post("/batches", "1\n2\n3").ExpectError(503, wire.CodeOutcomeUnknown), "1 of its 3 entries")
+	wantMessage(t, f.As("writer").Post("/batches", "1\n2\n3").ExpectError(503, synod.CodeTransactionOutcomeUnknown), "1 of its 3 entries")
 	f.admin.Post("/batches", "4").Expect(200)
 	if entries, _ := f.list(""); len(entries) != 2 || entries[0].Contents != "1" {
 		t.Errorf("%+v", entries)

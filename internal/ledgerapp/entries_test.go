@@ -259,7 +259,7 @@ func TestAMillionCollectionsFit(t *testing.T) {
 }
 
 func TestAWaitWithoutCommitIsNoSuccess(t *testing.T) {
-	for status, want := range map[synod.TxStatus]string{synod.TxPending: "504 " + wire.CodeOutcomeUnknown, synod.TxInvalid: "503 " + wire.CodeRolledBack} {
+	for status, want := range map[synod.TxStatus]string{synod.TxPending: "504 " + synod.CodeTransactionOutcomeUnknown, synod.TxInvalid: "503 " + wire.CodeRolledBack} {
 		resp := new(front).intercept(&app.Request{Method: "POST", Query: "waitForCommit=true"}, func(*app.Request) *app.Response {
 			return &app.Response{Status: 200, Header: app.Header{{Name: "x-synod-status", Value: string(status)}}}
 		})

@@ -75,7 +75,7 @@ func TestARetryWithItsKeyWritesOnlyTheMissingPacks(t *testing.T) {
 			tx.Put(granted.Name(), []byte(f.id("writer")), []byte(`{"roles":["Reader"]}`))
 		}
 	})
-	failed := writer.Post(path, batch).ExpectError(503, wire.CodeOutcomeUnknown)
+	failed := writer.Post(path, batch).ExpectError(503, synod.CodeTransactionOutcomeUnknown)
 	wantMessage(t, failed, "1 of its 3 lines")
 	if failed.Header("retry-after") != "" {
 		t.Error("a verifying client would conclude that nothing was written")
@@ -135,7 +135,7 @@ func TestEachPackMustBeCommittedButMayBeOfAnotherView(t *testing.T) {
 			c.steps = c.steps[1:]
 			return next
 		})
-		unknown := errorIn(resp).Code == wire.CodeOutcomeUnknown
+		unknown := errorIn(resp).Code == synod.CodeTransactionOutcomeUnknown
 		if resp.Status != c.status || len(c.steps) > 0 || unknown != (name == "pending" || name == "expired after a write") {
 			t.Errorf("%s: %d %s", name, resp.Status, resp.Body)
 		}

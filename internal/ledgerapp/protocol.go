@@ -27,6 +27,7 @@ const parametersMax = 32
 const (
 	waitHeader   = "x-synod-wait"
 	statusHeader = "x-synod-status"
+	wroteHeader  = "x-synod-wrote"
 )
 
 // versioned is a part of every input.
@@ -138,18 +139,27 @@ func serveAzure(req *app.Request, next func(*app.Request) *app.Response) *app.Re
 		req.Header.Set(waitHeader, "receipt")
 	}
 	resp := next(req)
-	switch status := synod.TxStatus(resp.Header.Get(statusHeader)); {
-	case resp.Status == 504: // a follower's plain text
-		fail(resp, synod.Errorf(504, wire.CodeOutcomeUnknown, "%s. It may have been executed.", resp.Body))
+	isPost := req.Method == "POST"
+	switch {
+	case resp.Status == 504 && isPost: // a follower's plain text
+		failUnrepeated(resp, string(resp.Body))
+	case resp.Status == 500 && isPost && resp.Header.Has(app.TransactionHeader) && !resp.Header.Has(wroteHeader):
+		failUnrepeated(resp, strings.TrimSuffix(errorIn(resp).Message, "."))
+	case resp.Status == 504:
+		fail(resp, synod.Errorf(504, synod.CodeTransactionOutcomeUnknown, "%s. It may have been executed.", resp.Body))
 	case resp.Status == 400:
 		explainBody(req, resp)
-	case waits && status == synod.TxInvalid:
+	case waits && resp.Header.Get(statusHeader) == string(synod.TxInvalid):
 		fail(resp, synod.Errorf(503, wire.CodeRolledBack, "The entry was not written, because the service elected another primary. Append it again."))
-	case waits && resp.Status == 200 && status != synod.TxCommitted:
-		fail(resp, synod.Errorf(504, wire.CodeOutcomeUnknown,
-			"Transaction %s is not committed yet. Ask for its status before you append the entry again.", resp.Header.Get(app.TransactionHeader)))
 	}
 	return resp
+}
+
+// failUnrepeated reports an unknown outcome with a status after which Microsoft's SDKs do not append the entry again.
+// Synod's clients learn from the status header that the attempt may have run.
+func failUnrepeated(resp *app.Response, cause string) {
+	fail(resp, synod.Errorf(424, synod.CodeTransactionOutcomeUnknown, "%s. It may have been executed.", cause))
+	resp.Header.Set(statusHeader, cmp.Or(resp.Header.Get(statusHeader), string(synod.TxUnknown)))
 }
 
 func waitsForCommit(req *app.Request) bool {

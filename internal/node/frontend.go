@@ -56,7 +56,7 @@ func (n *Node) buildFrontend() error {
 		Receipt: n.host.Receipt, Node: n.host, Accepted: accepted, Unsecured: unsecured, Logger: n.log.Logger, Now: time.Now, Budget: n.listeners.Budget,
 		TransactionSizeMax: int(n.cfg.Ledger.TransactionSizeMax), UnknownTokenKey: n.tokens.onUnknownKey, Proofs: n.host.Proofs,
 		ForwardingBytes: n.memory.Forwarding, CallBytes: n.memory.Calls, RecordBytes: n.memory.Records,
-		WritesWait: n.roster.WritesWait,
+		WritesWait: n.roster.WritesWait, EarlyResponses: n.cfg.EarlyResponses,
 		Mounts: []frontend.Mount{
 			{Prefix: "/app", App: application, Open: n.life.AppOpen},
 			{Prefix: "/gov", App: government, Open: n.life.GovOpen, Audit: true, Documented: documented, Lists: gov.Lists},

@@ -92,10 +92,10 @@ func TestInterfacesForwardOrRedirectAsConfigured(t *testing.T) {
 	if a := write(follower, "roles"); a.status != 503 || !strings.Contains(a.body, "PrimaryNotFound") {
 		t.Errorf("a write to be redirected, without a primary: %d %s", a.status, a.body)
 	}
-	if a := s.request(follower, "GET", "/app/log/private?id=7", ""); a.status != 200 {
+	if a := s.request(follower, "GET", "/app/log/private?id=7", "", "x-synod-consistency", "local"); a.status != 200 {
 		t.Errorf("a read without a primary: %d %s", a.status, a.body)
 	}
-	if a := s.request(follower, "GET", "/app/log/private?id=7", "", "x-synod-consistency", "linearizable"); a.status != 503 {
+	if a := s.request(follower, "GET", "/app/log/private?id=7", ""); a.status != 503 {
 		t.Errorf("a linearizable read without a majority: %d %s", a.status, a.body)
 	}
 	for method, want := range map[string]int{"HEAD": 500, "GET": 404} {

@@ -49,7 +49,6 @@ const (
 	CodeTooManyTags        = "TagCapacityExceeded"
 	CodeInvalidTransaction = "InvalidTransactionId"
 	CodeRolledBack         = "TransactionRolledBack"
-	CodeOutcomeUnknown     = "TransactionOutcomeUnknown"
 	CodeCapacity           = "CapacityExceeded"
 	CodeSequence           = "SequenceMismatch"
 	CodeNotSetUp           = "LedgerNotSetUp"

@@ -47,6 +47,9 @@ type Config struct {
 	// Memory for requests in progress and responses being sent. Above it, new requests
 	// get status 503. Without this key, or with 0, it is a share of the node's memory. Not in CCF.
 	ClientMemoryLimit int64
+	// A request that chooses no timing gets CCF's: the response to a write does not wait for the commit, so the write
+	// can still be lost, and a read can be old. Not in CCF.
+	EarlyResponses bool
 	// The primary removes a Pending node that has not asked to join for this time. 0s: never.
 	PendingNodeTimeout time.Duration
 	// Findings are the keys of the file that do not work as in CCF. None is Refused.

@@ -96,6 +96,7 @@ func readConfig(f *fields, c *Config) {
 	f.integer("node_to_node_message_limit", &c.NodeToNodeMessageLimit, 0)
 	f.size("historical_cache_soft_limit", &c.HistoricalCacheSoftLimit)
 	f.size("client_memory_limit", &c.ClientMemoryLimit)
+	f.boolean("early_responses", &c.EarlyResponses)
 	f.close()
 }
 

@@ -35,6 +35,8 @@ func testApp(n *fakeNode) *app.App {
 		return nil
 	}
 	a.Post("/put", write)
+	a.Post("/look", read)
+	a.Post("/look/local", read).Forward(app.ForwardNever)
 	a.Post("/put/large", func(c *app.Context) error {
 		err := write(c)
 		c.Text(strings.Repeat("x", 8<<20))

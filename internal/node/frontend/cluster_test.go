@@ -60,6 +60,9 @@ type fakeNode struct {
 	known  int          // how many of ids it knows to be committed
 	lazy   bool         // compacts nothing
 
+	// The toy commits only when a test says so. So a node responds early unless this is set.
+	hasDefaultTiming bool
+
 	uncommitted int   // what it says of itself
 	refuses     error // every transaction
 
@@ -107,7 +110,7 @@ func (n *fakeNode) serve(t testing.TB, cluster bool) {
 	t.Helper()
 	open := func() bool { return true }
 	cfg := Config{
-		Replica: n, Store: n.store, Interfaces: n.ifaces, Unsecured: map[string]bool{},
+		Replica: n, Store: n.store, Interfaces: n.ifaces, Unsecured: map[string]bool{}, EarlyResponses: !n.hasDefaultTiming,
 		Logger: slog.New(slog.DiscardHandler), Now: time.Now, Node: fakeHost{node: n},
 		ForwardingBytes: sizes.Forwarding, CallBytes: sizes.Calls, RecordBytes: sizes.Records,
 		Mounts: []Mount{

@@ -8,7 +8,8 @@
 // Invariants:
 //   - The writes of a handler are submitted only for a 2xx response, unless the handler
 //     decides otherwise.
-//   - The response to a write leaves after consensus has ordered the write.
+//   - Unless the request or the node's setting chooses an early timing, the response to a write leaves only after
+//     its commit, and any other response of an application's handler shows only committed, current state.
 //   - Governance and the node never wait for the turn of an application's request.
 //   - A request that has waited for a place is authenticated again, on the state that its handler reads.
 //   - One function makes every error body.
@@ -18,7 +19,7 @@
 // It starts no goroutine: requests run on the goroutine of their connection. Timers end a turn,
 // look for the client of a request that waits, and free the places of handlers that do not compute.
 //
-// Reading order: server.go, router.go, execute.go, admit.go, queue.go, wait.go, attempts.go, turns.go,
+// Reading order: server.go, router.go, execute.go, admit.go, queue.go, timing.go, wait.go, attempts.go, turns.go,
 // conflicts.go, early.go, common.go, openapi.go, poller.go; then, for several nodes, cluster.go, route.go, session.go,
 // forward.go, once.go, wire.go, decode.go, linearizable.go, routing.go, stop.go.
 package frontend

@@ -15,7 +15,7 @@ var _ httpd.Judge = (*Server)(nil)
 // is enough to refuse or to redirect the request. Otherwise it returns nil. Checks that need
 // the primary's state are left to the primary. The session does not change.
 func (s *Server) Refuses(ctx context.Context, hs *httpd.Session, req *app.Request) *app.Response {
-	x := execution{server: s, session: hs, sess: &session{cache: &auth.Cache{UnknownKey: s.cfg.UnknownTokenKey}}, req: req}
+	x := execution{server: s, session: hs, sess: &session{cache: &auth.Cache{UnknownKey: s.cfg.UnknownTokenKey}}, req: req, isBeforeBody: true}
 	if x.mount, x.path = s.chooseMount(req.Path); x.mount == nil {
 		return nil // Serve will return the error
 	}
@@ -29,7 +29,7 @@ func (s *Server) Refuses(ctx context.Context, hs *httpd.Session, req *app.Reques
 	case x.mount.node || x.mount.governs:
 		resp = x.refuses(ctx)
 	default:
-		if err := s.recoverPanic(ctx, func() error { resp = x.refuses(ctx); return nil }); err != nil {
+		if err := s.recoverPanic(ctx, func() error { resp = x.refusesSurely(ctx); return nil }); err != nil {
 			return nil // Serve will do the same
 		}
 	}
@@ -37,6 +37,21 @@ func (s *Server) Refuses(ctx context.Context, hs *httpd.Session, req *app.Reques
 		s.audit(ctx, slog.LevelInfo, req, resp, 1, s.cfg.Now().Sub(start))
 	}
 	return resp
+}
+
+// refusesSurely is refuses, but a linearizable request is refused only if the service's commit refuses it too.
+func (x *execution) refusesSurely(ctx context.Context) *app.Response {
+	resp := x.refuses(ctx)
+	if resp == nil || !x.linearizable || resp.Status/100 != 4 {
+		return resp
+	}
+	snapshot, err := x.committedSnapshot(ctx)
+	if err != nil {
+		return nil // Serve will return the error
+	}
+	defer snapshot.Release()
+	x.snapshot = snapshot
+	return x.refuses(ctx)
 }
 
 func (x *execution) refuses(ctx context.Context) *app.Response {
@@ -63,9 +78,6 @@ func (x *execution) refuses(ctx context.Context) *app.Response {
 	}
 	if len(e.Policies) == 0 || !leading && e.Forwarding != app.ForwardNever {
 		return nil
-	}
-	if x.linearizable {
-		return nil // the decision may depend on newer state than this node has
 	}
 	if tx == nil {
 		tx = x.begin()

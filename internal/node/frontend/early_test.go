@@ -34,7 +34,6 @@ func TestEarlyRefusalMatchesRefusalWithTheBody(t *testing.T) {
 		"a header that does not parse":     {line: "POST /app/put", fields: []string{"x-synod-wait: long"}, status: 400, part: synod.CodeInvalidHeaderValue},
 		"for the primary, which may judge": {at: "n2", line: "POST /app/who"},
 		"a user who is not known here":     {at: "n2", line: "POST /app/users", cert: known, status: 401, part: synod.CodeInvalidAuthenticationInfo},
-		"perhaps of a newer state":         {at: "n2", line: "POST /app/users", cert: known, fields: []string{"x-synod-consistency: linearizable"}},
 		"for a node elsewhere":             {at: "n2", redirects: true, line: "POST /app/put", status: 307},
 	} {
 		t.Run(name, func(t *testing.T) {

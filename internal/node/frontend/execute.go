@@ -30,20 +30,21 @@ type execution struct {
 	sess    *session
 	req     *app.Request
 	path    string // without the mount's prefix
-	wait    wait
+	timing
 	// waitLimit is the time limit for waiting during the request; 0 means the usual limits.
 	waitLimit    time.Duration
-	arrived      time.Time    // when waitLimit began
-	forwarded    bool         // another node sent it
-	from         synod.NodeID // this other node
-	linearizable bool         // must read the service's commit, or a later state
-	snapshot     *kv.Tx       // the transaction to use, if it is not nil
-	confirmed    synod.SeqNo  // for a linearizable read, the oldest state that it may read; 0 before that is known
-	ticket       *ticket      // while the request has a place, or waits for one
-	caller       string       // who is charged for the place; see auth.Cache.Share
-	awaited      bool         // a provisional response has waited for the commit
-	fetched      bool         // the past transaction of a historical script has been read
-	turn         *turn        // after a conflict; else nil
+	arrived      time.Time      // when waitLimit began
+	forwarded    bool           // another node sent it
+	from         synod.NodeID   // this other node
+	isBeforeBody bool           // the client has not sent the request's body yet
+	role         consensus.Role // the node's, from before the request has read any state
+	snapshot     *kv.Tx         // the transaction to use, if it is not nil
+	confirmed    synod.SeqNo    // for a linearizable read, the oldest state that it may read; 0 before that is known
+	ticket       *ticket        // while the request has a place, or waits for one
+	caller       string         // who is charged for the place; see auth.Cache.Share
+	awaited      bool           // a provisional response has waited for the commit
+	fetched      bool           // the past transaction of a historical script has been read
+	turn         *turn          // after a conflict; else nil
 	used         usage
 	trace        trace
 
@@ -74,6 +75,7 @@ func (x *execution) run(ctx context.Context) (*app.Response, error) {
 
 // runOnState responds from the present state, or returns errQueued.
 func (x *execution) runOnState(ctx context.Context) (*app.Response, error) {
+	x.role = x.server.cfg.Replica.Role()
 	match, tx, err := x.find()
 	if tx != nil {
 		defer tx.Release()
@@ -81,16 +83,24 @@ func (x *execution) runOnState(ctx context.Context) (*app.Response, error) {
 	if err != nil {
 		return nil, err
 	}
+	isUnknown := match == nil || match.Endpoint == nil
+	if isUnknown && tx != nil && x.needsSnapshot(false) {
+		return x.runLinearizable(ctx, tx) // this node may not have the newest application yet
+	}
 	if resp, err := x.respondNotFound(match); resp != nil || err != nil {
 		return resp, err
 	}
 	e := match.Endpoint
 	x.trace.endpoint = e
+	err = x.chooseConsistency(e)
+	if err != nil {
+		return nil, err
+	}
 	if resp := x.respondElsewhere(ctx, e, tx); resp != nil {
 		return resp, nil
 	}
-	if x.linearizable && x.snapshot == nil {
-		return x.runLinearizable(ctx, e, tx)
+	if x.needsSnapshot(e.Mode == app.ReadWrite) {
+		return x.runLinearizable(ctx, tx)
 	}
 	if x.ticket == nil && x.sess.cache.IsExpensive(x.req, e.Policies) {
 		err := x.takePlace(e, unverified)
@@ -275,6 +285,9 @@ func (x *execution) finish(ctx context.Context, c *app.Context, tx *kv.Tx) (*app
 		return nil, fmt.Errorf("endpoint %s %s is %s and must not write", c.Endpoint.Method, c.Endpoint.Path, c.Endpoint.Mode)
 	}
 	recorded, err := x.remember(c, tx)
+	if x.repeats { // the refusal tells of a record
+		return x.respondUnwritten(ctx, failure(err), tx), nil
+	}
 	if err != nil {
 		return nil, err
 	}

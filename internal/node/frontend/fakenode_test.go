@@ -152,6 +152,7 @@ func (n *fakeNode) Forward(ctx context.Context, to synod.NodeID, request []byte)
 		return nil, ctx.Err()
 	}
 	if r, err := parseRequest(request); err == nil && l == linkMarks {
+		restoreTiming(r.req)
 		r.req.Header.Set(waitHeader, "synod-once:"+r.req.Header.Get(waitHeader))
 		request, err = encodeRequest(r)
 		if err != nil {

@@ -19,7 +19,7 @@ import (
 
 // forward sends the request to the primary and returns its response (CCF:
 // src/node/rpc/frontend.h, forward; src/node/rpc/forwarder.h).
-func (x *execution) forward(ctx context.Context) *app.Response {
+func (x *execution) forward(ctx context.Context, e *app.Endpoint) *app.Response {
 	s := x.server
 	x.turn.end() // this node is no longer primary
 	x.leavePlace()
@@ -46,7 +46,7 @@ func (x *execution) forward(ctx context.Context) *app.Response {
 	}
 	request, err := encodeRequest(&forwardedRequest{
 		iface: x.session.Interface, unsecured: s.cfg.Unsecured[x.session.Interface], sessionID: x.session.ID,
-		view: x.sess.view, seen: x.sess.seen, timeout: timeout, req: x.req,
+		view: x.sess.view, seen: x.sess.seen, timeout: timeout, req: x.requestForPrimary(e),
 	})
 	if err != nil {
 		return failure(synod.Errorf(413, synod.CodeRequestBodyTooLarge, "%s", err))
@@ -122,7 +122,7 @@ func (x *execution) adoptResponse(ctx context.Context, from synod.NodeID, respon
 	}
 	x.sess.noteSeen(a.seen)
 	x.trace.adopted = true
-	return a.resp
+	return withheldIfPending(a.resp)
 }
 
 // HandleForwarded responds to a request that another node has forwarded. The caller must have

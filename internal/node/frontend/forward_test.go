@@ -272,7 +272,7 @@ func TestForwardedWaitEndsBeforeTheForwardingTimeout(t *testing.T) {
 		s := newService(t, 2, nil)
 		c := s.dial(t, "n2")
 		resp := c.do("POST /app/put?k=a&v=1", "x-synod-wait: committed")
-		c.want(resp, 200, "n1 wrote 1")
+		c.want(resp, 424, synod.CodeTransactionOutcomeUnknown)
 		if got := resp.Header.Get("x-synod-status"); got != "Pending" {
 			t.Errorf("nothing was committed: status %q", got)
 		}

@@ -120,15 +120,3 @@ func TestOperationIDJoinsMethodAndPath(t *testing.T) {
 		t.Errorf("got %s, want %s", got, want)
 	}
 }
-
-func TestWaitHeaderAcceptsOnlyKnownValues(t *testing.T) {
-	for value, want := range map[string]wait{"": waitNone, "committed": waitCommitted, "receipt": waitReceipt} {
-		req := &app.Request{Header: app.Header{{Name: "x-synod-wait", Value: value}}}
-		if got, err := waitMode(req); err != nil || got != want {
-			t.Errorf("%q: got %d, %v", value, got, err)
-		}
-	}
-	if _, err := waitMode(&app.Request{Header: app.Header{{Name: "x-synod-wait", Value: "forever"}}}); err == nil {
-		t.Error("an unknown value is accepted")
-	}
-}

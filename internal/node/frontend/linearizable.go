@@ -1,47 +1,70 @@
 package frontend
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"time"
 
 	"synod"
 	"synod/app"
+	"synod/internal/node/httpd"
 	"synod/internal/store/kv"
 )
 
-// linearizableWanted reads the header x-synod-consistency.
-func linearizableWanted(req *app.Request) (bool, error) {
-	switch v := req.Header.Get("x-synod-consistency"); v {
-	case "":
-		return false, nil
-	case "linearizable":
-		return true, nil
-	default:
-		return false, synod.Errorf(400, synod.CodeInvalidHeaderValue,
-			"The header x-synod-consistency is %q: use linearizable, or remove the header.", v)
+// readLocally is the advice after a read has failed for lack of a quorum.
+const readLocally = "Retry, or send " + readHeader + ": local to read what this node has, which may be old or get undone."
+
+// chooseConsistency fits the request's timing to its endpoint. A command reads no state, and must work without a
+// quorum. Of the endpoints of governance and the node, only /node/root can be linearizable: it reads the commit itself.
+func (x *execution) chooseConsistency(e *app.Endpoint) error {
+	switch {
+	case !x.linearizable, x.mount.isApplication() && !e.Command, x.mount.node && e.Path == "/root":
+		return nil
+	case x.isLinearizableAsked:
+		return synod.Errorf(400, synod.CodeInvalidHeaderValue,
+			"The header %s: linearizable needs an endpoint of an application that uses the store, and %s %s%s is not one. Remove the header.",
+			readHeader, e.Method, x.mount.Prefix, e.Path)
 	}
+	x.linearizable = false
+	return nil
 }
 
-// readsOnly refuses linearizable reads where they have no meaning. An endpoint that can
-// write uses the newest state anyway. A historical one reads the transactions in the
-// request, and a command reads no state. Of the endpoints of governance and the node, only
-// /node/root is supported: it reads the commit itself.
-func (x *execution) readsOnly(e *app.Endpoint) error {
-	if x.mount.Prefix == "/app" && e.Mode == app.ReadOnly && !e.Command || x.mount.node && e.Path == "/root" {
+// needsSnapshot reports whether the request has to run again on a state that is certainly current. A handler that
+// may write runs on the primary's newest state instead, and confirmPrimary follows only if it has not written.
+func (x *execution) needsSnapshot(mayWrite bool) bool {
+	return x.linearizable && x.snapshot == nil && (!mayWrite || !x.role.Leading)
+}
+
+// confirmPrimary returns a refusal unless this node is still the primary that it was before the request read
+// its state. A primary that is cut off does not know of later commits.
+func (x *execution) confirmPrimary(ctx context.Context, resp *app.Response) *app.Response {
+	s := x.server
+	x.leavePlace()
+	if !x.session.Hold(int64(len(resp.Body)), httpd.HasPriority(x.req.Path)) {
+		return httpd.NoMemoryResponse()
+	}
+	s.routing.linearizable.Add(1)
+	limit := x.readLimit()
+	ctx, cancel := x.whileWanted(ctx, limit)
+	defer cancel()
+	_, err := s.readIndex(ctx)
+	role := s.cfg.Replica.Role()
+	if err == nil && role.Leading && role.View == x.role.View {
 		return nil
 	}
-	return synod.Errorf(400, synod.CodeInvalidHeaderValue,
-		"The header x-synod-consistency needs a read-only endpoint of an application, and %s %s%s is not one. Remove the header.",
-		e.Method, x.mount.Prefix, e.Path)
+	s.routing.notConfirmed.Add(1)
+	return retryLater(notConfirmed(limit, err))
+}
+
+// readLimit is how long a read waits for a majority.
+func (x *execution) readLimit() time.Duration {
+	return cmp.Or(x.waitLimit, x.server.forwardTimeout(x.session.Interface))
 }
 
 // runLinearizable runs the request again with a snapshot that is certainly current. tx was
 // used to find the endpoint, and is not used any more.
-func (x *execution) runLinearizable(ctx context.Context, e *app.Endpoint, tx *kv.Tx) (*app.Response, error) {
-	if err := x.readsOnly(e); err != nil {
-		return nil, err
-	}
+func (x *execution) runLinearizable(ctx context.Context, tx *kv.Tx) (*app.Response, error) {
 	if tx != nil {
 		tx.Release()
 	}
@@ -69,11 +92,8 @@ func (x *execution) committedSnapshot(ctx context.Context) (*kv.Tx, error) {
 		return s.beginCommitted(x.confirmed) // it has waited in the queue since
 	}
 	s.routing.linearizable.Add(1)
-	limit := s.forwardTimeout(x.session.Interface)
-	if x.waitLimit != 0 {
-		limit = x.waitLimit
-	}
-	ctx, cancel := context.WithTimeout(ctx, limit)
+	limit := x.readLimit()
+	ctx, cancel := x.whileWanted(ctx, limit)
 	defer cancel()
 	least, err := s.readIndex(ctx)
 	if seen := x.sess.seen; err == nil && seen.SeqNo != 0 {
@@ -128,6 +148,6 @@ func notConfirmed(limit time.Duration, cause error) *synod.Error {
 	return &synod.Error{
 		Status: 503, Code: synod.CodeInternalError, Cause: cause,
 		Message: "This node could not confirm with a majority of the service" + within + " that its state is up to date" + why +
-			". Nothing was read. Retry, or read without x-synod-consistency.",
+			". Nothing was read or written. " + readLocally,
 	}
 }

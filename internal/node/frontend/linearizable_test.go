@@ -85,10 +85,10 @@ func TestConsistencyHeaderIsRefusedWhereItCannotApply(t *testing.T) {
 	for _, at := range []synod.NodeID{"n1", "n2"} {
 		c := s.dial(t, at)
 		c.want(c.do("GET /app/get", "x-synod-consistency: eventual"), 400, "use linearizable")
-		for _, line := range []string{"POST /app/put", "POST /app/put/local", "GET /app/get/past", "GET /app/state", "GET /node/get", "GET /gov/get"} {
+		for _, line := range []string{"GET /app/state", "GET /node/get", "GET /gov/get"} {
 			resp := c.do(line, linearizable)
 			c.want(resp, 400, synod.CodeInvalidHeaderValue)
-			if !strings.Contains(string(resp.Body), "needs a read-only endpoint of an application") {
+			if !strings.Contains(string(resp.Body), "needs an endpoint of an application") {
 				t.Errorf("%s on %s: %s", line, at, resp.Body)
 			}
 		}

@@ -37,7 +37,7 @@ func (x *execution) retryProvisional(ctx context.Context, match *app.Match, tx *
 		return x.handle(ctx, match, tx)
 	}
 	if !x.forwarded && !x.linearizable && cfg.Cluster != nil && e.Forwarding != app.ForwardNever && !cfg.Replica.Role().Leading {
-		if resp := x.forward(ctx); resp.Status < 500 || resp.Close {
+		if resp := x.forward(ctx, e); resp.Status < 500 || resp.Close {
 			return resp, nil
 		}
 	}

@@ -43,7 +43,7 @@ func TestRepeatSharesTheFateOfTheFirstWrite(t *testing.T) {
 		c := s.dial(t, "n3")
 		c.want(c.do(put, withKey), 504, "no response")
 		s.nodes["n3"].set(func(n *fakeNode) { n.link = linkUp })
-		wantFields(t, c.do(put, withKey, withWait), txHeader, "2.2", statusHeader, "Pending", replayedHeader, "true")
+		wantFields(t, c.do(put, withKey, withWait), txHeader, "2.2", statusHeader, "Pending")
 
 		// The first write is undone, so the next attempt runs.
 		waiting := inBackground(s.dial(t, "n1"), put, withKey, withWait)
@@ -70,16 +70,16 @@ func TestRequestThatWritesNothingWaitsForWhatItRead(t *testing.T) {
 			c := s.dial(t, "n1")
 			c.do("POST /app/put?k=a&v=1")
 			wantFields(t, c.do(line), wroteHeader, "", statusHeader, "")
-			wantFields(t, c.do(line, withWait), wroteHeader, "nothing", statusHeader, "Pending", txHeader, "2.2")
+			wantFields(t, c.do(line, withWait, localRead), wroteHeader, "nothing", statusHeader, "Pending", txHeader, "2.2")
 			wantFields(t, c.do("GET /app/state", withWait), wroteHeader, "nothing", statusHeader, "Committed", txHeader, "")
-			waiting := inBackground(c, line, withWait)
+			waiting := inBackground(c, line, withWait, localRead)
 			s.commit()
 			resp := <-waiting
 			c.want(resp, status, "")
 			wantFields(t, resp, wroteHeader, "nothing", statusHeader, "Committed")
 
 			c.do("POST /app/put?k=a&v=2")
-			waiting = inBackground(c, line, withWait)
+			waiting = inBackground(c, line, withWait, localRead)
 			s.elect("n2", 3)
 			s.dial(t, "n2").do("POST /app/put?k=a&v=3")
 			s.commit()

@@ -35,7 +35,7 @@ func (x *execution) respondElsewhere(ctx context.Context, e *app.Endpoint, tx *k
 	case app.ForwardAlways:
 	case app.ForwardSometimes:
 		// A linearizable read waits for the transactions that the session has seen.
-		if !x.sess.forwarding || x.linearizable {
+		if !x.sess.forwarding || x.linearizable && e.Mode != app.ReadWrite {
 			return nil
 		}
 	default:
@@ -44,7 +44,7 @@ func (x *execution) respondElsewhere(ctx context.Context, e *app.Endpoint, tx *k
 	if tx != nil {
 		tx.Release() // do not keep the snapshot while the primary works
 	}
-	return x.forward(ctx)
+	return x.forward(ctx, e)
 }
 
 // redirect sends the client to another node if the endpoint needs a role that this node

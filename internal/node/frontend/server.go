@@ -25,7 +25,7 @@ import (
 const governancePrefix = "/gov"
 
 // Config has the parts and settings of a Server. All fields are required except Cluster,
-// Interfaces, Accepted, Unsecured, Budget, Proofs, WritesWait, NamesConflicts and UnknownTokenKey.
+// Interfaces, EarlyResponses, Accepted, Unsecured, Budget, Proofs, WritesWait, NamesConflicts and UnknownTokenKey.
 type Config struct {
 	Replica Replica
 	Store   *kv.Store
@@ -34,6 +34,9 @@ type Config struct {
 	// Interfaces are the client interfaces by name, with their redirections. An interface
 	// that is missing here forwards requests.
 	Interfaces map[string]config.Interface
+	// EarlyResponses gives CCF's timing to a request that chooses none: the response to a write does not wait
+	// for the commit, and a read has this node's newest state.
+	EarlyResponses bool
 	// UncommittedMax is the number of ordered but uncommitted transactions from which on
 	// application requests are refused. Governance requests are refused from twice this
 	// number, so that a busy application does not lock members out. 0 means no limit.
@@ -233,14 +236,12 @@ func (x *execution) checkHeaders() *app.Response {
 	if !x.mount.Open() {
 		return failure(synod.Errorf(404, synod.CodeFrontendNotOpen, "Frontend is not open."))
 	}
-	var err error
-	if x.wait, err = waitMode(x.req); err != nil {
+	err := x.readTiming()
+	if err != nil {
 		return failure(err)
 	}
-	if _, _, err = sinceWanted(x.req); err != nil {
-		return failure(err)
-	}
-	if x.linearizable, err = linearizableWanted(x.req); err != nil {
+	_, _, err = sinceWanted(x.req)
+	if err != nil {
 		return failure(err)
 	}
 	return nil

@@ -121,16 +121,16 @@ func TestForwardedRequestLeavesTheQueueInTime(t *testing.T) {
 // The writers need longer than a follower waits. Each must still learn whether it has written.
 func TestForwardedWritersLearnTheirOutcome(t *testing.T) {
 	for _, takes := range []string{"100ms", "650ms"} {
-		for _, fields := range [][]string{nil, {"x-synod-wait: committed"}} { // nothing commits
+		for ordered, fields := range map[int][]string{204: nil, 424: {"x-synod-wait: committed"}} { // nothing commits
 			contend(t, func(t *testing.T, s *contended, clients *sync.WaitGroup) {
 				var written atomic.Int32
 				for range 32 {
 					clients.Go(func() {
 						resp := s.service.dial(t, "n2").do("POST /app/add?in=m&keys=k&takes="+takes, fields...)
-						if resp.Status == 204 {
+						if resp.Status == ordered {
 							written.Add(1)
 						} else if resp.Status != 503 {
-							t.Errorf("%s %v: got %d, want 204 or 503", takes, fields, resp.Status)
+							t.Errorf("%s %v: got %d, want %d or 503", takes, fields, resp.Status, ordered)
 						}
 					})
 				}

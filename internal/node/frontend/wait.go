@@ -24,32 +24,6 @@ const (
 	wroteHeader  = "x-synod-wrote"  // "nothing"; absent after a write
 )
 
-// waitHeader asks a response to wait.
-const waitHeader = "x-synod-wait"
-
-// wait is the value of the header x-synod-wait.
-type wait int
-
-const (
-	waitNone wait = iota
-	waitCommitted
-	waitReceipt
-)
-
-func waitMode(req *app.Request) (wait, error) {
-	switch v := req.Header.Get(waitHeader); v {
-	case "":
-		return waitNone, nil
-	case "committed":
-		return waitCommitted, nil
-	case "receipt":
-		return waitReceipt, nil
-	default:
-		return waitNone, synod.Errorf(400, synod.CodeInvalidHeaderValue,
-			"The header x-synod-wait is %q: use committed or receipt.", v)
-	}
-}
-
 // outcome is the result of waiting for a transaction.
 type outcome struct {
 	status synod.TxStatus
@@ -101,7 +75,7 @@ func (x *execution) withWaitLimit(ctx context.Context) (context.Context, context
 		left := max(x.waitLimit-time.Since(x.arrived), x.waitLimit/20)
 		limit = min(limit, left)
 	}
-	return context.WithTimeout(ctx, limit)
+	return x.whileWanted(ctx, limit)
 }
 
 // await waits for the commit of a transaction that is ordered. If the node has no memory to keep
@@ -130,7 +104,7 @@ func (x *execution) waitCommitted(ctx context.Context, id synod.TxID, wantProof 
 	return outcome{status, proof}
 }
 
-// respondWritten completes the response to a write that is ordered. If the request asks for it, it
+// respondWritten completes the response to a write that is ordered. Unless the timing is early, it
 // waits for the commit.
 func (x *execution) respondWritten(ctx context.Context, resp *app.Response, id synod.TxID) *app.Response {
 	if x.wait == waitNone {
@@ -143,55 +117,84 @@ func (x *execution) respondWritten(ctx context.Context, resp *app.Response, id s
 	return x.respondCommitted(ctx, resp, id, o)
 }
 
-// respondUnwritten completes the response to a request that wrote nothing. If the request asks to
-// wait, it waits for the commit of the state that was read. tx may be nil, and is not used any more.
+// respondUnwritten completes the response to a request that wrote nothing. Unless the timing is early, the
+// response leaves only if the state that was read is committed and current. tx may be nil, and is not used any more.
 func (x *execution) respondUnwritten(ctx context.Context, resp *app.Response, tx *kv.Tx) *app.Response {
-	if x.wait == waitNone || tx == nil && x.mount.node { // a command of the node can write by other means
+	needsConfirmation := x.linearizable && x.snapshot == nil
+	if !x.isWaitAsked && !needsConfirmation || tx == nil && x.mount.node { // a command of the node can write by other means
 		return resp
 	}
-	status := synod.TxCommitted // nothing that was read can be undone
 	if tx != nil && tx.Touched() {
 		id := tx.ReadVersion()
 		tx.Release()
 		o, refusal := x.await(ctx, resp, id, false)
+		switch {
+		case refusal != nil:
+			return refusal
+		case o.status != synod.TxCommitted:
+			return withheld(id, o.status, false)
+		case needsConfirmation:
+			refusal = x.confirmPrimary(ctx, resp)
+		}
 		if refusal != nil {
 			return refusal
 		}
-		if status = o.status; status == synod.TxInvalid {
-			resp = notCommitted(id)
-		}
-		if !resp.Header.Has(txHeader) {
+		if x.isWaitAsked && !resp.Header.Has(txHeader) {
 			resp.Header.Set(txHeader, id.String())
 		}
 	}
-	resp.Header.Set(statusHeader, string(status))
-	resp.Header.Set(wroteHeader, "nothing")
+	if x.isWaitAsked {
+		resp.Header.Set(statusHeader, string(synod.TxCommitted))
+		resp.Header.Set(wroteHeader, "nothing")
+	}
 	return resp
 }
 
-// notCommitted returns the response to a request whose transaction, written or read, was undone.
-func notCommitted(id synod.TxID) *app.Response {
-	resp := failure(synod.Errorf(503, synod.CodeTransactionReplicationFailed,
-		"The transaction %s was not committed: the service elected another primary. Retry it.", id))
+// withheld returns the error that replaces a response whose transaction, written or read, is not committed.
+func withheld(id synod.TxID, status synod.TxStatus, wrote bool) *app.Response {
+	var resp *app.Response
+	switch {
+	case status == synod.TxInvalid:
+		resp = failure(synod.Errorf(503, synod.CodeTransactionReplicationFailed,
+			"The transaction %s was not committed: the service elected another primary. Retry it.", id))
+	case wrote:
+		// Microsoft's SDKs repeat a POST after 408, 429 and most errors from 500 on, and would write twice.
+		resp = failure(synod.Errorf(424, synod.CodeTransactionOutcomeUnknown,
+			"The outcome of transaction %s is unknown: it was not committed in time, and may still be committed. "+
+				"Ask for its status before you repeat the request.", id))
+	default:
+		resp = retryLater(synod.Errorf(503, synod.CodeInternalError,
+			"The state that the request has read, transaction %s, was not committed in time. Nothing was written. %s", id, readLocally))
+	}
 	resp.Header.Set(txHeader, id.String())
-	resp.Header.Set(statusHeader, string(synod.TxInvalid))
+	resp.Header.Set(statusHeader, string(status))
+	if !wrote {
+		resp.Header.Set(wroteHeader, "nothing")
+	}
 	return resp
+}
+
+// withheldIfPending is for the response of a primary of 0.6.0, which sends the handler's response at the time limit.
+func withheldIfPending(resp *app.Response) *app.Response {
+	status := synod.TxStatus(resp.Header.Get(statusHeader))
+	if status == "" || status == synod.TxCommitted {
+		return resp
+	}
+	id, _ := synod.ParseTxID(resp.Header.Get(txHeader)) // a node sets both headers
+	return withheld(id, status, !resp.Header.Has(wroteHeader))
 }
 
 // respondCommitted completes a response that has waited for the commit of its transaction, or
 // until the time limit. The header x-synod-status has the status of the transaction. With
-// receipt, the header x-synod-receipt has the receipt as compact JSON. The body is the
-// handler's.
+// receipt, the header x-synod-receipt has the receipt as compact JSON.
 func (x *execution) respondCommitted(ctx context.Context, resp *app.Response, id synod.TxID, o outcome) *app.Response {
 	s := x.server
-	if o.status == synod.TxInvalid {
-		return notCommitted(id)
+	if o.status != synod.TxCommitted {
+		return withheld(id, o.status, true)
 	}
 	resp.Header.Set(statusHeader, string(o.status))
-	if o.status == synod.TxCommitted {
-		x.addProofs(ctx, resp, id, o.proof)
-	}
-	if o.status == synod.TxCommitted && x.wait == waitReceipt {
+	x.addProofs(ctx, resp, id, o.proof)
+	if x.wait == waitReceipt {
 		receipt, err := s.cfg.Receipt(id, o.proof)
 		if err != nil {
 			// The response still reports the committed write. The client can ask for the

@@ -28,9 +28,7 @@ function curl({ origin, policy }: Connection, r: Request): string {
     'curl --cacert service_cert.pem --fail-with-body',
     r.files && `--cert ${r.files}_cert.pem --key ${r.files}_privk.pem`,
     r.token && '--header "authorization: Bearer $TOKEN"',
-    r.method === 'HEAD'
-      ? '--head'
-      : r.method !== 'GET' && `--request ${quote(r.method)} --header 'x-synod-wait: committed'`,
+    r.method === 'HEAD' ? '--head' : r.method !== 'GET' && `--request ${quote(r.method)}`,
     ...r.headers.map(h => `--header ${quote(h.join(': '))}`),
     !!r.body && (piped ? '--data-binary @-' : `--data-raw ${quote(r.body)}`),
     quote(origin + r.target),

@@ -147,7 +147,7 @@ class AsyncService:
         linearizable: bool = False,
         timeout: float | None = None,
     ) -> Result:
-        """Gets a path, and waits until what was read is committed. Without `linearizable`, a follower may lag."""
+        """Gets committed, current data from a path. Only nodes of 0.6.0 need `linearizable` for that."""
         return await self._runtime.complete(self._client.read, path, params, headers, linearizable, timeout)
 
     async def receipt(
