@@ -180,7 +180,7 @@ func TestLedgerKeepsItsEntry(t *testing.T) {
 	t.Parallel()
 	dir, store := t.TempDir(), fmt.Sprintf(`"backup":{"stores":{"default":%q}}`, "file://"+t.TempDir())
 	s := newShell(t, dir, "first", store)
-	_, next, _ := strings.Cut(s.synod("network up audit --kind ledger --ledger-type public --curve secp256r1", "synod entry append"), "export ")
+	_, next, _ := strings.Cut(s.synod("network up audit --kind ledger --ledger-type public", "synod entry append"), "export ")
 	s.env = strings.Fields(next)[:3]
 	s.synod("entry append hello --receipt receipt.json", "")
 	s.synod("network list", "public ledger")

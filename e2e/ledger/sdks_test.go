@@ -34,9 +34,9 @@ func TestSDKs(t *testing.T) {
 		t.Run(name, func(t *testing.T) { l.run(t, p, l.URL, l.Others[0].URL) })
 	}
 
-	// It takes two recoveries for the order of a receipt's endorsements to matter. The second service is on P-256.
+	// It takes two recoveries for the order of a receipt's endorsements to matter. The second service is on P-384.
 	t.Run("recoveries", func(t *testing.T) {
-		curves := []string{1: "secp256r1", 2: "secp384r1"}
+		curves := []string{1: "secp384r1", 2: "secp256r1"}
 		for recoveries, sdk := range []string{"stable", "preview", "stable"} {
 			if recoveries > 0 {
 				l.Stop()

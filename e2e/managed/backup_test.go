@@ -230,10 +230,10 @@ func TestBackupOfAnotherKindOrCurveIsRefused(t *testing.T) {
 	w := newWorld(t)
 	d := desired(1, newMember(t, false))
 	w.succeed(put(t, w.store, "bank", model.KindCreate, d), time.Minute)
-	share, quick := w.backup("bank").Share, d
-	quick.Curve = model.CurveP256
-	refused := w.wait(w.restore("quick", share, quick), time.Minute)
-	if refused.Error == nil || !strings.Contains(refused.Error.Message, "this network has secp256r1") {
+	share, slow := w.backup("bank").Share, d
+	slow.Curve = model.CurveP384
+	refused := w.wait(w.restore("slow", share, slow), time.Minute)
+	if refused.Error == nil || !strings.Contains(refused.Error.Message, "on the curve secp256r1, but this network has secp384r1") {
 		t.Errorf("got %s with %+v, want a refusal that names the curve", refused.Status, refused.Error)
 	}
 	d.Kind, d.AppSourceURI = model.KindLedger, model.AppCustom

@@ -144,7 +144,7 @@ func TestNetworkThatWaitsForMembersCallsThemAndStaysReadable(t *testing.T) {
 
 func TestKeeperBringsBackALostQuorumAndNobodyIsCalled(t *testing.T) {
 	t.Parallel()
-	s := newRealServer(t, t.TempDir(), 3, ports.ForServer(t, map[string]any{}), "--after-reboot", "keepers", "--curve", "secp256r1")
+	s := newRealServer(t, t.TempDir(), 3, ports.ForServer(t, map[string]any{}), "--after-reboot", "keepers", "--curve", "secp384r1")
 	s.prints(0, "KeepersPending", "network", "health", "book")
 	s.prints(0, "", "keeper", "setup", "--as", "book/member0", "--dir", "keeper", "--host", "operator", "--wait", "0s", "--interval", "1s")
 	harness.In(s.dir).Start(t, os.Kill, harness.Bin("synod"), "keeper", "run", "--dir", "keeper")
@@ -155,7 +155,7 @@ func TestKeeperBringsBackALostQuorumAndNobodyIsCalled(t *testing.T) {
 	}
 	s.prints(0, "CheckDisks(?s:.*)VouchForRecovery", "network", "events", "book", "-o", "json")
 	s.prints(0, ready, "network", "show", "book")
-	s.prints(0, "curve +secp256r1", "network", "show", "book") // that of the recovered service's certificate
+	s.prints(0, "curve +secp384r1", "network", "show", "book") // that of the recovered service's certificate
 	steps, _ := s.run("network", "events", "book", "-o", "json")
 	if strings.Contains(steps, "recovery approve") || strings.Contains(s.notifications(), `"kind":"vote"`) {
 		t.Errorf("got a call for members:\n%s\n%s", steps, s.notifications())

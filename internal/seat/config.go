@@ -7,6 +7,7 @@ import (
 
 	"synod/client"
 	"synod/internal/crypto/anykey"
+	"synod/internal/crypto/identity"
 )
 
 // Defaults of a Config.
@@ -99,7 +100,9 @@ type Launch struct {
 	Command map[string]any
 	// CertificateDays is the value of node_certificate.initial_validity_days.
 	CertificateDays uint64
-	Code            string // from Machine.Code
+	// Curve is for a machine whose host has chosen none. A measured image takes its curve from the launch document.
+	Curve identity.Curve
+	Code  string // from Machine.Code
 }
 
 // Process is a node that was started.

@@ -99,7 +99,8 @@ func (h *host) startNode(dir home, command map[string]any, files map[string][]by
 	}
 	command["service_certificate_file"] = ServiceCertificateFile
 	days := cmp.Or(h.state.NodeDays, tables.DefaultNodeCertDays)
-	process, err := h.Machine.Start(Launch{Dir: dir.dir, Command: command, CertificateDays: days, Code: code})
+	curve := cmp.Or(identity.CurveOf(files[ServiceCertificateFile]), identity.CurveOf(files[previousCertificateFile]), identity.FoundingCurve)
+	process, err := h.Machine.Start(Launch{Dir: dir.dir, Command: command, CertificateDays: days, Curve: curve, Code: code})
 	if err != nil {
 		h.countFailure(context.Background(), code)
 		return fmt.Errorf("start a node: %w", err)

@@ -7,7 +7,7 @@ import (
 )
 
 // ServiceCurveHelp is the help of --curve in commands that found a service.
-const ServiceCurveHelp = "curve of the keys of the service and its nodes: secp384r1 (default), or secp256r1, which signs faster but has 128 instead of 192 bits of security"
+const ServiceCurveHelp = "curve of the keys of the service and its nodes: secp256r1 (default), or secp384r1, which signs more slowly"
 
 // ParseCurve reads the value of --curve.
 func ParseCurve(cmd *cobra.Command, name string) (identity.Curve, error) {

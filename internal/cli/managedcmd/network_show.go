@@ -72,7 +72,7 @@ func printNetwork(p *command.Printer, net *networkResource) {
 	fmt.Fprintf(p.Out, "%s: %s%s\n", net.Name, props.state(), command.Prefixed(", ", props.waitsFor()))
 	for _, row := range [][2]string{
 		{"kind", props.kind()},
-		{"curve", props.chosenCurve()},
+		{"curve", props.Curve},
 		{"address", props.AppURI},
 		{"identity", props.IdentityURI},
 		{"release", props.Release},
@@ -110,14 +110,6 @@ func healthyOf(healthy, wanted int) string {
 // kind is "private ledger" or "public ledger", or "" for other networks.
 func (p *networkProperties) kind() string {
 	return strings.TrimSpace(strings.ToLower(p.LedgerType) + " " + p.Kind)
-}
-
-// chosenCurve is "" for the default.
-func (p *networkProperties) chosenCurve() string {
-	if p.Curve == model.CurveP384 {
-		return ""
-	}
-	return p.Curve
 }
 
 // printConditions prints the conditions that need attention.

@@ -328,7 +328,7 @@ func (s scriptFlags) settings(o *sandbox.Options) (err error) {
 		}
 		o.Settings["ledger.read_only_directories"] = []string{dir}
 	}
-	if s.given("curve-id") {
+	if s.given("curve-id") || o.Recover == nil { // a script gets CCF's default
 		o.Settings["node_certificate.curve_id"], err = s.curve("curve-id")
 	}
 	return errors.Join(err, s.redirections(o.Settings))

@@ -13,33 +13,6 @@ import (
 	"strings"
 )
 
-// Curve is the name of an elliptic curve, as in a node's configuration
-// (node_certificate.curve_id).
-type Curve string
-
-// The curves. Secp384r1 is the default.
-const (
-	Secp384r1 Curve = "Secp384R1"
-	Secp256r1 Curve = "Secp256R1"
-)
-
-// The names of the curves in commands and in the management API. They are those of CCF's keygenerator.sh.
-const (
-	NameP384 = "secp384r1"
-	NameP256 = "secp256r1"
-)
-
-// ParseCurve returns the curve with this name, in any case.
-func ParseCurve(name string) (Curve, error) {
-	switch strings.ToLower(name) {
-	case NameP384:
-		return Secp384r1, nil
-	case NameP256:
-		return Secp256r1, nil
-	}
-	return "", fmt.Errorf("want %s or %s", NameP384, NameP256)
-}
-
 // rsaBits is the size of encryption keys.
 const rsaBits = 2048
 

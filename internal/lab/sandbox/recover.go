@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 
 	"synod/internal/base/textfile"
+	"synod/internal/crypto/identity"
 	"synod/internal/lab/launcher"
 	"synod/internal/store/wholefile"
 )
@@ -57,6 +58,8 @@ func (s *sandbox) runRecovered(ctx context.Context, opened func(*Info) error) er
 	if err := s.moveCertificate(s.path("service_cert.pem"), s.path(predecessorFile)); err != nil {
 		return fmt.Errorf("keep the certificate of the earlier service: %w", err)
 	}
+	previous, _ := textfile.ReadPEM(s.path(predecessorFile)) // the node reports a bad file
+	s.keptCurve = identity.CurveOf(previous)
 	open := false
 	err := s.run(ctx, func(info *Info) error {
 		open = true

@@ -65,6 +65,8 @@ type sandbox struct {
 	inputs []string // files that the application imports
 	dir    string   // absolute
 	native bool     // App is a binary
+	// keptCurve is the curve of the service that is recovered, or "".
+	keptCurve identity.Curve
 	// mapper maps lines of the application that was built last to its sources; nil for a
 	// bundle.json.
 	mapper   atomic.Pointer[sourcemap.Mapper]

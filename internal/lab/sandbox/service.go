@@ -89,6 +89,7 @@ func (s *sandbox) config(i int, dir string, command object) launcher.Config {
 	cfg.Set(ClientInterface+".http_configuration.max_body_size", "64MB") // a bundle is one request
 	cfg.Set("network.rpc_interfaces."+joinInterface, object{"bind_address": launcher.FreeAddress, "accepted_endpoints": []string{"/node/.*"}})
 	cfg.Set("node_certificate.initial_validity_days", certificateDays)
+	cfg.Set("node_certificate.curve_id", cmp.Or(s.keptCurve, identity.FoundingCurve))
 	cfg.Set("ledger.directory", s.storage(i, "ledger"))
 	cfg.Set("snapshots.directory", s.storage(i, "snapshots"))
 	cfg.Set("output_files", object{"pid_file": filepath.Join(dir, launcher.PIDFile), "rpc_addresses_file": filepath.Join(dir, launcher.AddressesFile)})

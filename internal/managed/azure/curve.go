@@ -18,9 +18,12 @@ func keepCurve(n *model.Network, before model.Desired, put bool, f *api.Faults) 
 		n.Desired.Curve = sent
 		return
 	}
-	if n.Curve() == "" {
+	switch {
+	case n.Curve() != "":
+		f.Add(model.TargetCurve, "The network has the curve %s, and its curve cannot change. Omit the curve, or create another network.", n.Curve())
+	case before.RestoreFrom != nil:
 		f.Add(model.TargetCurve, "A restored network gets the curve of its backup. Omit the curve.")
-		return
+	default:
+		f.Add(model.TargetCurve, "The curve is chosen when a network is created. Omit the curve, or repeat the creation.")
 	}
-	f.Add(model.TargetCurve, "The network has the curve %s, and its curve cannot change. Omit the curve, or create another network.", n.Curve())
 }

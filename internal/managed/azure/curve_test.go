@@ -22,14 +22,15 @@ func TestCurveIsChosenAtCreationAndNeverChanges(t *testing.T) {
 		sent, has, other string
 		key              identity.Curve
 	}{
-		"default": {"", model.CurveP384, model.CurveP256, identity.Secp384r1},
-		"chosen":  {`,"curve":"Secp256R1"`, model.CurveP256, model.CurveP384, identity.Secp256r1},
+		"default":          {"", model.CurveP256, model.CurveP384, identity.Secp256r1},
+		"default of 0.6.0": {"", model.CurveP384, model.CurveP256, identity.Secp384r1},
+		"chosen":           {`,"curve":"Secp384R1"`, model.CurveP384, model.CurveP256, identity.Secp384r1},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := newService(t)
 			s.makeGroup(t)
 			s.want(t, 400, "PUT", bankPath+ownQuery, createBody(`,"curve":"P-256"`)).says(t, "Use secp384r1 or secp256r1")
-			s.want(t, 201, "PUT", bankPath+ownQuery, createBody(c.sent)).says(t, `"curve":"`+c.has+`"`)
+			s.want(t, 201, "PUT", bankPath+ownQuery, createBody(c.sent))
 			s.finish(t)
 			s.serveOn(t, c.key)
 			s.want(t, 400, "PATCH", bankPath+ownQuery, `{"properties":{"curve":"`+c.other+`"}}`).says(t, "has the curve "+c.has+", and its curve cannot change")

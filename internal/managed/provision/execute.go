@@ -1,6 +1,7 @@
 package provision
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -10,6 +11,7 @@ import (
 
 	"synod"
 	"synod/client"
+	"synod/internal/crypto/identity"
 	"synod/internal/managed/model"
 	"synod/internal/managed/provision/driver"
 	"synod/internal/managed/provision/member"
@@ -114,13 +116,22 @@ func (w *worker) dialPrimary() (*client.Client, error) {
 	return w.m.o.Operator.Dial(address, w.seen.Service.Certificate)
 }
 
+// nodeCurve returns the curve of a new node. The launch document of a measured image names none, so the image has CCF's.
+func (w *worker) nodeCurve() string {
+	_, isImage := w.m.o.Driver.(driver.Enclosed)
+	if isImage || w.net.Desired.RestoreFrom != nil {
+		return w.net.Curve()
+	}
+	return cmp.Or(w.net.Curve(), identity.FoundingCurve.Name())
+}
+
 func (w *worker) startNode(ctx context.Context, s plan.Step) error {
 	rel, ok := w.release(s.Release)
 	if !ok {
 		return fmt.Errorf("this server has no release %q", s.Release)
 	}
 	spec := driver.NodeSpec{
-		Network: w.name, Zone: s.Zone, Release: rel, Kind: s.NodeKind, Curve: w.net.Curve(),
+		Network: w.name, Zone: s.Zone, Release: rel, Kind: s.NodeKind, Curve: w.nodeCurve(),
 		CertificateDays: w.net.Desired.CertificateDays, Placement: s.Placement, Voters: w.net.Desired.NodeCount,
 		NetworkSince: w.net.CreatedAt, Provisional: w.seen.Fresh,
 		Hosts: slices.Concat(w.m.o.Hosts, w.m.o.SharedPort.CertificateHosts(w.name)),

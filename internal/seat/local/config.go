@@ -4,6 +4,7 @@ package local
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -100,8 +101,9 @@ func ParseSettings(text []byte) (map[string]any, error) {
 }
 
 // defaults are the settings that a host may change.
-func defaults() object {
+func defaults(l seat.Launch) object {
 	return object{
+		"node_certificate": object{"curve_id": cmp.Or(l.Curve, identity.FoundingCurve)},
 		// Members deploy an application in one request.
 		"network":       object{"rpc_interfaces": object{"main": object{"http_configuration": object{"max_body_size": "16MB"}}}},
 		"consensus":     object{"election_timeout": "4s"},
@@ -139,7 +141,7 @@ func (m *Machine) config(l seat.Launch) ([]byte, error) {
 	if key != "" {
 		return nil, fmt.Errorf("the seat sets %s itself: remove that key", key)
 	}
-	whole := merged(merged(defaults(), m.Settings), fixed)
+	whole := merged(merged(defaults(l), m.Settings), fixed)
 	certificate, _ := whole["node_certificate"].(object)
 	names, _ := certificate["subject_alt_names"].([]any)
 	host, _, _ := net.SplitHostPort(m.Addresses.Clients)

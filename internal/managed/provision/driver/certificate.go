@@ -20,7 +20,7 @@ func ServiceCertificateDays(certificateDays int) int {
 // CertificateConfig returns node_certificate of a node's configuration.
 func (s NodeSpec) CertificateConfig(subjectAltNames []string) map[string]any {
 	c := map[string]any{"initial_validity_days": s.CertificateDays, "subject_alt_names": subjectAltNames}
-	if s.Curve == model.CurveP256 { // the default stays out, or the launch documents of images would change
+	if s.Curve == model.CurveP256 { // the node's own default stays out, or the launch documents of images would change
 		c["curve_id"] = identity.Secp256r1
 	}
 	return c

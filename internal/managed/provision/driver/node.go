@@ -30,7 +30,7 @@ type NodeSpec struct {
 	Kind    Kind
 	// CertificateDays is the validity of the node's first certificate, in days.
 	CertificateDays int
-	// Curve is that of the node's key, and of the service's key that it makes: a result of model.Network.Curve.
+	// Curve is that of the node's key, and of the service's key that it makes. "" means model.CurveP384.
 	Curve string
 	// Hosts are additional names and addresses for the node's certificate: those of the network's
 	// endpoint.

@@ -87,14 +87,15 @@ function CurveChoice({ n, set }: Part) {
       <Choices
         label="Curve of the service’s keys"
         value={n.curve ?? DEFAULT_CURVE}
-        onChange={curve => set({ curve })}
+        // The server chooses the default, because only it knows whether its nodes run a measured image.
+        onChange={curve => set({ curve: curve === DEFAULT_CURVE ? undefined : curve })}
         options={[
-          { value: 'secp384r1', name: curveNames.secp384r1, text: '192 bits of security' },
           {
             value: 'secp256r1',
             name: curveNames.secp256r1,
-            text: '128 bits of security. Writes commit sooner. Not for nodes that run a measured image',
+            text: '128 bits of security. Nodes that run a measured image get P-384',
           },
+          { value: 'secp384r1', name: curveNames.secp384r1, text: '192 bits of security. Writes commit later' },
         ]}
       />
       <p className="hint">The curve cannot change later.</p>

@@ -1,7 +1,7 @@
 // What a founder reads beside the button that creates the network.
 import type { NewNetwork } from '../../intents'
 import { applications } from '../../network/applications'
-import { DEFAULT_CURVE, curveNames } from '../../network/curve'
+import { curveNames } from '../../network/curve'
 import { Facts } from '../../ui/ui'
 import { rebootChoice } from './after_reboot'
 import { wantsOwnConstitution } from './constitution'
@@ -14,7 +14,7 @@ const backups: Record<string, string> = { '24h': 'at creation, then every day', 
 // optionsOf returns the choices that the form folds under "More options".
 const optionsOf = (n: NewNetwork): Row[] => [
   ['Code of the nodes', n.policy ? `as in ${n.policy.name}` : 'not compared'],
-  ['Curve', curveNames[n.curve ?? DEFAULT_CURVE]],
+  ['Curve', n.curve ? curveNames[n.curve] : 'P-256, or P-384 in a measured image'],
   ['Constitution', wantsOwnConstitution(n) ? 'your own' : 'managed: a majority decides'],
   ['Backups', backups[n.backupEvery] ?? 'on request'],
   ['Zones', n.zones.join(', ') || '–'],

@@ -45,7 +45,7 @@ export function NetworkSettings({ n }: PageProps) {
           <Facts
             rows={[
               ['Kind', kindOf(n)],
-              ['Curve', n.curve ? curveNames[n.curve] : 'that of the backup'],
+              ['Curve', n.curve ? curveNames[n.curve] : 'not known yet'],
               ['Location', n.location],
               ['Resource group', n.group],
               ['Nodes', <Link href={`/networks/${n.name}/nodes`}>{count(n.nodeCount, 'node')}</Link>],
