@@ -3,7 +3,8 @@
 //
 // Each SDK has a program that calls all of its operations: on the primary and on a follower, by
 // certificate and by token. Its arguments are the addresses of the identity service and of the
-// nodes. Its working directory has these files:
+// nodes. Another story of each appends one entry while the commit stalls: it gets a node and a collection.
+// For JavaScript and Java, a first argument names the story: all or stall. The working directory has these files:
 //
 //	ca.pem                    the CA of the identity service, which knows the ledger "audit"
 //	admin.pem, admin.token    a certificate with its key, and a token, of administrators

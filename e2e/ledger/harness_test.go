@@ -69,7 +69,7 @@ func (l *ledger) issueTokens(t *testing.T) {
 func (l *ledger) start(t *testing.T, nodes int, flags ...string) {
 	t.Helper()
 	// The programs do not expect an election, however busy the machine is.
-	args := append([]string{"--kind", "ledger", "--workspace", t.TempDir(), "--election-timeout-ms", "30000"}, flags...)
+	args := append([]string{"--kind", "ledger", "--workspace", t.TempDir(), "--election-timeout-ms", "120000"}, flags...)
 	l.Sandbox = harness.In(l.home).StartSandbox(t, append(args, harness.LocalNodes(nodes)...)...)
 	l.serveIdentity(t)
 }
@@ -89,15 +89,22 @@ func (l *ledger) serveIdentity(t *testing.T) {
 	l.write(t, "ca.pem", string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: server.Certificate().Raw})))
 }
 
-// fill makes the collections of collections.txt, and the user of admin.token.
-func (l *ledger) fill(t *testing.T) {
+// dial connects as an administrator.
+func (l *ledger) dial(t *testing.T) *client.Client {
 	t.Helper()
 	c, err := client.Dial(l.URL, client.WithoutProxy(), client.WithServiceCertificateFile(l.ServiceCert),
 		client.WithClientCertificateFiles(l.Users[0]+"_cert.pem", l.Users[0]+"_privk.pem"))
 	testkit.NoError(t, err)
+	return c
+}
+
+// fill makes the collections of collections.txt, and the user of admin.token.
+func (l *ledger) fill(t *testing.T) {
+	t.Helper()
+	c := l.dial(t)
 	defer c.Close()
 	const version = "?api-version=" + wire.APIVersion
-	_, err = c.Do(t.Context(), client.Request{
+	_, err := c.Do(t.Context(), client.Request{
 		Method: http.MethodPatch, Path: "/app/users/" + adminID + version,
 		Header: http.Header{"Content-Type": {"application/merge-patch+json"}}, Body: []byte(`{"assignedRole":"Administrator"}`),
 	})

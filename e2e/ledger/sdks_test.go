@@ -20,16 +20,24 @@ func python(sdk, file string) program {
 	}
 }
 
+func javaScript(story string) program {
+	return program{[]string{"node", testkit.Repo("e2e/ledger/js/node_modules/.story/story.js"), story}, []string{"NODE_EXTRA_CA_CERTS=ca.pem"}}
+}
+
+func java(story string) program {
+	classes := testkit.Repo(".cache/ledger-java")
+	// The optimizing compiler would cost more time than it saves.
+	return program{[]string{"java", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-cp", classes + ":" + classes + "/*", "Story", story}, nil}
+}
+
 func TestSDKs(t *testing.T) {
 	t.Parallel()
 	l := newLedger(t)
-	classes := testkit.Repo(".cache/ledger-java")
 	for name, p := range map[string]program{
 		"Python":         python("stable", "story.py"),
 		"Python preview": python("preview", "preview.py"),
-		"JavaScript":     {[]string{"node", testkit.Repo("e2e/ledger/js/node_modules/.story/story.js")}, []string{"NODE_EXTRA_CA_CERTS=ca.pem"}},
-		// The optimizing compiler would cost more time than it saves.
-		"Java": {[]string{"java", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-cp", classes + ":" + classes + "/*", "Story"}, nil},
+		"JavaScript":     javaScript("all"),
+		"Java":           java("all"),
 	} {
 		t.Run(name, func(t *testing.T) { l.run(t, p, l.URL, l.Others[0].URL) })
 	}

@@ -33,8 +33,13 @@ record Story(ConfidentialLedgerClient ledger) {
     static final String TEXT = "Grüße 🌍 <&> \"quoted\" \\ \n\0\u2028";
 
     public static void main(String[] args) throws Exception {
-        fetchCertificate(args[0]);
-        for (String url : List.of(args).subList(1, args.length)) {
+        fetchCertificate(args[1]);
+        if (args[0].equals("stall")) {
+            Story admin = connect(args[2], new File("admin.token"));
+            equal(refused(424, () -> admin.post("once", args[3])), "TransactionOutcomeUnknown");
+            return;
+        }
+        for (String url : List.of(args).subList(2, args.length)) {
             for (String kind : List.of("pem", "token")) {
                 System.out.println(url + " " + kind);
                 Story admin = connect(url, new File("admin." + kind));

@@ -159,9 +159,14 @@ async function users(ledger: Client, guest: Client, userId: string): Promise<voi
   await refused(current(guest, name), '401')
 }
 
-async function main([server, ...urls]: string[]): Promise<void> {
+async function main([story, server, ...urls]: string[]): Promise<void> {
   assert.ok(server, 'without this argument, the SDK would ask Azure')
   const serviceCert = (await getLedgerIdentity('audit', server)).ledgerIdentityCertificate
+  if (story === 'stall') {
+    const [url, collection] = urls
+    const ledger = connect(url, serviceCert, 'admin.token')
+    return refused(post(ledger, 'once', collection), '424', /TransactionOutcomeUnknown/)
+  }
   for (const url of urls) {
     for (const kind of ['pem', 'token']) {
       console.log(url, kind)
