@@ -36,10 +36,15 @@ func connect(config *tls.Config, endpoint string) (peerload.Client, error) {
 	if err != nil {
 		return peerload.Client{}, err
 	}
-	return peerload.Client{Close: c.Close, Put: func(key, value string) error {
+	put := func(key, value string) error {
 		_, err := c.Put(context.Background(), key, value)
 		return err
-	}}, nil
+	}
+	get := func(key string) error {
+		_, err := c.Get(context.Background(), key)
+		return err
+	}
+	return peerload.Client{Close: c.Close, Put: put, Get: get}, nil
 }
 
 // findLeader waits until the members have a leader, and says which it is.

@@ -4,7 +4,7 @@
 // A load connects one client for each connection to the leader, lets each write once, prints
 // {"Leader":i} with the leader's place among the endpoints, waits for a line, writes in a closed
 // loop, and prints its result. Times are in nanoseconds. With --proofs, the loop requests proofs instead,
-// and with --batch, each request writes several keys.
+// with --reads it reads, and with --batch, each request writes several keys.
 package peerload
 
 import (
@@ -30,6 +30,8 @@ const StartMax = 30 * time.Second
 type Client struct {
 	Put   func(key, value string) error // returns when the write is on disk
 	Close func() error
+	// Get reads a key linearizably. It is nil if no load needs it.
+	Get func(key string) error
 	// PutAll writes one value to several keys in one request. It is nil if no load needs it.
 	PutAll func(keys []string, value string) error
 	// Prover verifies one proof, and returns a function that fetches the proof of a random earlier write.
@@ -85,6 +87,7 @@ func (p Peer) load(args []string) error {
 	keys := f.Int("keys", 1000, "how many keys")
 	value := f.String("value", "", "what to write")
 	proofs := f.Bool("proofs", false, "request proofs of earlier writes")
+	reads := f.Bool("reads", false, "read keys")
 	batch := f.Int("batch", 0, "write so many keys in each request")
 	if err := f.Parse(args); err != nil {
 		return err
@@ -109,6 +112,12 @@ func (p Peer) load(args []string) error {
 		}
 	}
 	request := func(i, n int) error { return clients[i].Put(name(i, n%100, *keys), *value) }
+	if *reads {
+		if clients[0].Get == nil {
+			return errors.New("--reads: this database's client has none")
+		}
+		request = func(i, n int) error { return clients[i].Get(name(i, n%100, *keys)) }
+	}
 	if *batch > 0 {
 		request, err = batches(clients, *batch, *keys, *value)
 		if err != nil {

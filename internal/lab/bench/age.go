@@ -158,6 +158,7 @@ func (s *Suite) aged(ctx context.Context, c AgeCase) error {
 		}
 		// By default CCF would write all keys after each 10,000 transactions.
 		plan.Binary, plan.Config, plan.SnapshotEvery = binary, ccfConfig, c.Writes
+		plan.DefaultTiming = true
 		s.subject = "CCF, " + s.subject
 	}
 	return s.with(ctx, plan, func(service *Service) error {

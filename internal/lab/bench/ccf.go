@@ -60,7 +60,7 @@ func (s *Suite) measureCCF(ctx context.Context) error {
 		{"JavaScript, reused", "synod-node", ccfScript, 1, scriptBundle("k", "")},
 	} {
 		s.subject = c.name
-		theirs := Plan{Binary: filepath.Join(dir, c.theirs), Nodes: c.nodes, Bundle: c.bundle, Config: ccfConfig}
+		theirs := Plan{Binary: filepath.Join(dir, c.theirs), Nodes: c.nodes, Bundle: c.bundle, Config: ccfConfig, DefaultTiming: true}
 		err := s.with(ctx, Plan{Binary: c.ours, Nodes: c.nodes, Bundle: c.bundle}, func(ours *Service) error {
 			return s.with(ctx, theirs, func(ccf *Service) error { return s.compare(ctx, ours, ccf) })
 		})

@@ -9,5 +9,5 @@
 // call that started them.
 //
 // Reading order: load.go, process.go, commit.go, service.go, network.go, delay.go, throttle.go, peer.go,
-// plain.go, entries.go, suite.go, then one file for each section. table.go, page.go and plot.go show the figures.
+// floor.go, plain.go, entries.go, suite.go, then one file for each section. table.go, page.go and plot.go show the figures.
 package bench

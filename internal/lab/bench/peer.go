@@ -153,7 +153,7 @@ func (c *cluster) stop() error {
 
 // load writes 32-byte values to the leader. Each connection is a separate client that sends
 // its next write when the last one is acknowledged. In the result, the leader's CPU time
-// comes first. With the flag --proofs, the clients request proofs of earlier writes instead.
+// comes first. With the flag --proofs, the clients request proofs of earlier writes instead, and with --reads the values.
 func (c *cluster) load(ctx context.Context, connections int, d time.Duration, flags ...string) (Result, error) {
 	cmd := exec.CommandContext(ctx, c.binary, "load",
 		"--endpoints", strings.Join(c.urls, ","), "--cert", c.path("cert.pem"), "--key", c.path("key.pem"),

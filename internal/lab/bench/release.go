@@ -29,6 +29,7 @@ func (s *Suite) measureRelease(ctx context.Context) error {
 		s.subject = c.name
 		earlier := c.plan
 		earlier.Binary = filepath.Join(dir, c.plan.Binary)
+		earlier.DefaultTiming = true
 		err := s.with(ctx, c.plan, func(ours *Service) error {
 			return s.with(ctx, earlier, func(released *Service) error { return s.compareReleases(ctx, ours, released) })
 		})

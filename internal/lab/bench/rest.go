@@ -19,7 +19,7 @@ func (s *Suite) measureRest(ctx context.Context) error {
 	s.printf("\nNodes at rest for %s: context switches of all threads\n", restTime)
 	defer s.table()()
 	for _, nodes := range []int{1, 3} {
-		plan := Plan{Binary: "synod-node", Nodes: nodes}
+		plan := Plan{Binary: "synod-node", Nodes: nodes, DefaultTiming: true}
 		ours, err := s.atRest(ctx, plan)
 		if err != nil {
 			return err

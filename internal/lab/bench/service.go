@@ -39,6 +39,9 @@ type Plan struct {
 	BodyMax string
 	// Patience is how long to wait for work that depends on the ledger's size; 0 means waitTimeout.
 	Patience time.Duration
+	// DefaultTiming leaves out early_responses, which the other plans have so that they compare with CCF.
+	// CCF and release 0.6.0 do not know that key.
+	DefaultTiming bool
 	// Config has more keys of the nodes' configuration, as paths with dots.
 	Config map[string]any
 }
@@ -149,6 +152,10 @@ func (s *Service) PIDs() []int {
 // configure applies the plan to a node's configuration.
 func (p *Plan) configure(cfg launcher.Config) {
 	cfg.Set("network.rpc_interfaces.main.http_configuration.max_body_size", cmp.Or(p.BodyMax, "4MB")) // a large bundle is a large proposal
+	cfg.Set("node_certificate.curve_id", identity.FoundingCurve)
+	if !p.DefaultTiming {
+		cfg.Set("early_responses", true)
+	}
 	for path, value := range p.Config {
 		cfg.Set(path, value)
 	}

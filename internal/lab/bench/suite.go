@@ -14,7 +14,7 @@ import (
 )
 
 // Suite measures services under the conditions of the project's baseline: 1000 keys,
-// messages of 32 bytes, mutual TLS with P-384 certificates, and clients and nodes on the
+// messages of 32 bytes, mutual TLS, a service on P-256, and clients and nodes on the
 // same machine.
 type Suite struct {
 	Out      io.Writer
@@ -58,7 +58,7 @@ var sections = []section{
 	{"slow", "one and two nodes: memory while clients transfer large amounts of data", (*Suite).measureSlow},
 	{"three", "three nodes: reads, writes, forwarding, commit latency, rest", (*Suite).measureThree},
 	{"rest", "one and three nodes: wake-ups at rest, beside an earlier release (--release-bin)", (*Suite).measureRest},
-	{"durable", "one and three nodes: committed writes, beside etcd and immudb", (*Suite).measureDurable},
+	{"durable", "one and three nodes: committed writes and linearizable reads, beside etcd and immudb", (*Suite).measureDurable},
 	{"failover", "three nodes: from the loss of the primary to the next committed write", (*Suite).measureFailover},
 	{"join", "three nodes: snapshots under load, and a fourth node that catches up", (*Suite).measureJoin},
 	{"ccf", "one and three nodes: the same loads on a build of CCF (--ccf-bin), in turn", (*Suite).measureCCF},
