@@ -157,6 +157,47 @@ func TestAwaitedWriteIsSignedAtOnce(t *testing.T) {
 	}
 }
 
+// failsOnce fails at its first signature for a write.
+type failsOnce struct{ hasFailed bool }
+
+func (s *failsOnce) Sign(id synod.TxID, root [32]byte, leaves []byte) (*tree.Signature, error) {
+	if id.SeqNo > 2 && !s.hasFailed {
+		s.hasFailed = true
+		return nil, errors.New("no key")
+	}
+	return empty{}.Sign(id, root, leaves)
+}
+
+func TestQuickSignatureSharesTheSyncOfItsWriteAndIsTriedAgain(t *testing.T) {
+	store, now := kv.New(), time.Unix(1, 0)
+	d := newDriven(t, 1, func(c *Config) {
+		chain := secrets.NewChain()
+		chain.Set(1, secrets.SecretFrom([secrets.Size]byte{1}))
+		c.Machine = apply.New(store, tree.NewTree(), chain, 64<<10)
+		c.Create = func() (*apply.Prepared, error) { return write(store, nil), nil }
+		c.Signer, c.SignsQuickly = &failsOnce{}, true
+		c.SignatureDelay, c.Quiet = time.Hour, time.Hour
+		c.Now = func() time.Time { return now }
+	})
+	d.Sync(d.Appends())
+	for range 2 {
+		_, err := d.Order(write(store, []byte("v")), true)
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	due := d.act()
+	if due != signRetry {
+		t.Fatalf("the next attempt is due in %s, want %s", due, signRetry)
+	}
+	now = now.Add(signRetry)
+	d.settle()
+	d.Sync(d.Appends())
+	if d.Signing() || d.Committed().SeqNo != d.Ordered() {
+		t.Errorf("%d is committed after one sync, want %d", d.Committed().SeqNo, d.Ordered())
+	}
+}
+
 // empty makes signature transactions whose signatures are empty.
 type empty struct{}
 

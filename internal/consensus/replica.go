@@ -90,6 +90,9 @@ type Config struct {
 	Log     *ledger.Log
 	Machine *apply.Machine
 	Signer  Signer
+	// SignsQuickly says that a signature takes less time than waking another thread, as on P-256.
+	// The replica then signs on its own goroutine.
+	SignsQuickly bool
 	// Create returns the first transaction of a new service. The replica releases it. It is
 	// nil for a node that joins a service.
 	Create func() (*apply.Prepared, error)

@@ -34,7 +34,7 @@ func (r *Replica) sign(now time.Time) time.Duration {
 		return wait
 	}
 	r.startSign()
-	return never
+	return r.sign(now) // a quick signature may have failed, and needs another attempt
 }
 
 type signJob struct {
@@ -50,7 +50,7 @@ type signResult struct {
 	err  error
 }
 
-// startSign asks the worker for a signature over all entries of the log. Ordering waits for it.
+// startSign makes a signature over all entries of the log, or asks the worker for it. Ordering waits for it.
 func (r *Replica) startSign() {
 	id := synod.TxID{View: r.view, SeqNo: r.last + 1}
 	tree, err := r.cfg.Machine.Tree.Serialise(r.last)
@@ -59,27 +59,38 @@ func (r *Replica) startSign() {
 	}
 	r.cadence.signStarted()
 	r.signer.reserved, r.signer.busy = true, true
-	r.signer.jobs <- signJob{id: id, root: r.cfg.Machine.Tree.Root(), tree: tree}
+	job := signJob{id: id, root: r.cfg.Machine.Tree.Root(), tree: tree}
+	if r.cfg.SignsQuickly {
+		r.finishSign(r.signTimed(job))
+		return
+	}
+	r.signer.jobs <- job
 }
 
-// signaturesEach is the number of signatures that a signer makes at the same time, one of
+// signaturesEach is the number of slow signatures that a signer makes at the same time, one of
 // them on the worker's thread.
 const signaturesEach = 2
 
-// runSigner is the signing worker. It has its own thread, because the thread's CPU time
-// is the cost of a signature. On a busy machine, the elapsed time would be longer, and
-// would make commits less frequent.
+// runSigner is the signing worker.
 func (r *Replica) runSigner() {
-	runtime.LockOSThread()
-	defer runtime.UnlockOSThread()
 	for job := range r.signer.jobs {
-		start := threadTime()
-		sig, err := r.cfg.Signer.Sign(job.id, job.root, job.tree)
-		r.signer.results <- signResult{job: job, sig: sig, cost: signaturesEach * (threadTime() - start), err: err}
+		res := r.signTimed(job)
+		res.cost *= signaturesEach
+		r.signer.results <- res
 	}
 }
 
-// finishSign orders a signature of the worker at the seqno that is reserved for it.
+// signTimed stays on one thread, because the thread's CPU time is the cost of a signature. On a busy
+// machine, the elapsed time would be longer, and would make commits less frequent.
+func (r *Replica) signTimed(job signJob) signResult {
+	runtime.LockOSThread()
+	defer runtime.UnlockOSThread()
+	start := threadTime()
+	sig, err := r.cfg.Signer.Sign(job.id, job.root, job.tree)
+	return signResult{job: job, sig: sig, cost: threadTime() - start, err: err}
+}
+
+// finishSign orders a signature at the seqno that is reserved for it.
 func (r *Replica) finishSign(res signResult) {
 	r.signer.busy = false
 	if !r.signer.reserved {

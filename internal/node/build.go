@@ -9,6 +9,7 @@ import (
 	"synod/internal/consensus"
 	"synod/internal/consensus/apply"
 	"synod/internal/crypto/attest"
+	"synod/internal/crypto/identity"
 	"synod/internal/node/config"
 	"synod/internal/node/core"
 	"synod/internal/node/custody"
@@ -97,6 +98,7 @@ func (n *Node) newReplica() (*consensus.Replica, error) {
 		MessageTimeout:   n.cfg.Consensus.MessageTimeout,
 		SignatureTxCount: int(n.cfg.LedgerSignatures.TxCount),
 		SignatureDelay:   n.cfg.LedgerSignatures.Delay,
+		SignsQuickly:     identity.Curve(n.cfg.NodeCertificate.CurveID) == identity.Secp256r1,
 		Hold:             consensus.DefaultHold,
 		Pauses:           n.pauses,
 		UncommittedBytes: uint64(n.memory.Uncommitted), //nolint:gosec // a share is positive

@@ -2,6 +2,7 @@ package tree
 
 import (
 	"crypto/ecdsa"
+	"crypto/elliptic"
 	"encoding/base64"
 	"encoding/hex"
 	"encoding/json"
@@ -48,8 +49,8 @@ type Signature struct {
 }
 
 // Sign makes the signature transaction id. root is the root over 0..id.SeqNo-1, and tree
-// the serialised tree. This costs two ECDSA signatures, or one with COSEOnly. Two are made at the
-// same time, the service's on a separate goroutine.
+// the serialised tree. This costs two ECDSA signatures, or one with COSEOnly. On P-384, two are made at
+// the same time. On P-256, waking another goroutine would take longer than the signature.
 func (s *Signer) Sign(id synod.TxID, root [32]byte, tree []byte) (*Signature, error) {
 	claims := cose.LedgerSignature{KID: s.ServiceKID, IssuedAt: s.Now().Unix(), Issuer: s.Issuer, Subject: s.Subject, TxID: id}
 	var envelope []byte
@@ -71,8 +72,12 @@ func (s *Signer) Sign(id synod.TxID, root [32]byte, tree []byte) (*Signature, er
 		}}}, nil
 	}
 	sealed := make(chan error, 1)
-	// Goroutine: signs with the service's key while this one signs with the node's. The caller waits.
-	go func() { sealed <- seal() }()
+	if s.NodeKey.Curve == elliptic.P256() {
+		sealed <- seal()
+	} else {
+		// Goroutine: signs with the service's key while this one signs with the node's. The caller waits.
+		go func() { sealed <- seal() }()
+	}
 	nodeSig, err := identity.SignDigest(s.NodeKey, root)
 	if serviceErr := <-sealed; serviceErr != nil {
 		return nil, fmt.Errorf("sign root at %s with the service key: %w", id, serviceErr)
