@@ -168,8 +168,8 @@ spec:
                 type: string
               curve:
                 description: |-
-                  Curve is the elliptic curve of the keys of the service and its nodes. secp256r1 signs faster, but has 128
-                  instead of 192 bits of security. Without a value, a new network gets secp384r1, and a restored one the
+                  Curve is the elliptic curve of the keys of the service and its nodes. secp256r1 signs faster, and has 128
+                  instead of 192 bits of security. Without a value, a new network gets secp256r1, and a restored one the
                   curve of its backup. It never changes, even if this field is removed, as operators up to 0.3.0 do.
                 enum:
                 - secp384r1
