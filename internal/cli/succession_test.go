@@ -165,6 +165,12 @@ func TestSigningCarriesATrustFileThroughTwoRecoveries(t *testing.T) {
 	l.run(0, "receipt verify receipt.json --policy C.json", "verified")
 }
 
+// confirm runs a command that must stop at a doubt, and then accepts that doubt.
+func (l *lineage) confirm(line, doubt, want string) {
+	digest := l.run(command.ExitUnverified, line, `(?s)`+doubt+`.*--accept-changes (\w+)`)[1]
+	l.run(0, line+" --accept-changes "+digest, want)
+}
+
 func TestSigningBridgesAServiceThatDiedEarly(t *testing.T) {
 	l := newLineage(t)
 	l.lose("A", "B")
@@ -190,13 +196,14 @@ func TestSigningRefusesAForkUnlessTheLossIsAccepted(t *testing.T) {
 	l.must(os.RemoveAll("state/synod/anchors")) // the record alone must refuse
 	l.run(command.ExitUnverified, "recovery open --policy A.json --as m0", "you have already seen the later key")
 	l.run(0, "recovery open --previous-identity A/cert.pem --as m0 --as m1", "")
-	l.run(0, "recovery share submit --as m0 --policy A.json --previous-identity A/cert.pem --accept-loss 1000", "you have not signed the succession")
+	l.confirm("recovery share submit --as m0 --policy A.json --previous-identity A/cert.pem --accept-loss 1000", "you have not seen the lost service",
+		"you have not signed the succession")
 	l.run(0, "trust sign --as m2 --policy A.json", hasSigned)
 	lost := l.run(command.ExitUnverified, "trust sign --as m1", `(?s)whose succession you have signed.*--accept-loss (\d+)`)[1]
 	l.run(command.ExitUnverified, "trust sign --as m1 --accept-loss 1", "does not extend")
 	l.refuses("A.json", "1 of the 2")
 
-	l.run(0, "trust sign --as m1 --accept-loss "+lost, hasSigned+` \w+ in trust files\n`)
+	l.confirm("trust sign --as m1 --accept-loss "+lost, "you have not seen the lost service", hasSigned+` \w+ in trust files\n`)
 	l.follows("A.json")
 	l.refuses("B.json", "0 of the 2")
 }
@@ -305,7 +312,7 @@ func TestSigningNeedsAPlainVoteInFavour(t *testing.T) {
 	// A recovery cuts that signature off.
 	l.lose("cut", "B")
 	l.open("--previous-identity A/cert.pem", "you have not signed")
-	l.run(0, "trust sign --as m1 --as m2 --previous-identity A/cert.pem --accept-loss 100", hasSigned)
+	l.confirm("trust sign --as m1 --as m2 --previous-identity A/cert.pem --accept-loss 100", "the deciding vote may have been cut off", hasSigned)
 	l.run(0, "trust write --policy A.json --out B.json", "n0")
 }
 
@@ -394,7 +401,7 @@ func TestSigningDoubtsTheNodesResponses(t *testing.T) {
 		{"the root is older than the members", "/node/watch", earlier("/node/watch"), signing.ReasonAgain},
 		{"a node of CCF", "/node/watch", evidence.Response{Status: http.StatusNotFound}, signing.ReasonUnsupported},
 	}
-	l.run(0, "member remove --as m0 --as m1 "+l.idOf("m2"), "- m2")
+	l.run(0, "member remove --yes --as m0 --as m1 "+l.idOf("m2"), "- m2")
 	id := l.proposeMember("n0")
 	body := testkit.Must(cl.ProposalActions(t.Context(), id))
 	in := signing.Input{Service: string(text("A/cert.pem")), Member: string(text("m1_cert.pem")), Records: text(l.recordsOf("m1"))}

@@ -352,8 +352,8 @@ func TestInvalidJoinRequestsAreRefused(t *testing.T) {
 		})
 	}
 	t.Run("nothing was added", func(t *testing.T) {
-		if rows := s.rows("/node/network/nodes"); len(rows) != 4 {
-			t.Errorf("%d nodes, want 3 and the one of the next release: %v", len(rows), rows)
+		if rows := s.rows("/node/network/nodes"); len(rows) != 5 {
+			t.Errorf("%d nodes, want 3 and those of the last and the next release: %v", len(rows), rows)
 		}
 	})
 	t.Run("on a follower", func(t *testing.T) {

@@ -126,9 +126,11 @@ func TestReadReplicaCutOff(t *testing.T) {
 	g.set(true)
 	s.responses(reader, 503, "/node/ready/app")
 	s.put(voter, 1, "new")
-	s.shows(reader, 1, "old")
-	if a := s.request(reader, "GET", "/app/log/private?id=1", "", "x-synod-consistency", "linearizable"); a.status != 503 {
-		t.Errorf("a linearizable read: %d %s", a.status, a.body)
+	if a := s.request(reader, "GET", "/app/log/private?id=1", "", "x-synod-consistency", "local"); !strings.Contains(a.body, `"old"`) {
+		t.Errorf("a local read: %d %s", a.status, a.body)
+	}
+	if a := s.request(reader, "GET", "/app/log/private?id=1", ""); a.status != 503 {
+		t.Errorf("a read without a header: %d %s", a.status, a.body)
 	}
 	if m := s.decoded(reader, "/node/metrics")["synod"].(object); m["reader"] != true || m["cut_off"] != true {
 		t.Errorf("the metrics are %v", m)

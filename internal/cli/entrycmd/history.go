@@ -54,8 +54,7 @@ func (h *history) connect(ctx context.Context, opts []client.Option) (*client.Se
 	}
 	service, err := h.conn.Connect(ctx, withState...)
 	if state != nil && isUnconfirmed(err) {
-		return nil, hint.Add(err, fmt.Sprintf("the node may be behind the history in %s. Name another one with --url, or try again later. "+
-			"To read what it has, pass --state %s", h.file, noState))
+		return nil, hint.Add(err, fmt.Sprintf("the node may be behind the history in %s. Name another one with --url, or try again later", h.file))
 	}
 	if err != nil {
 		return nil, err
