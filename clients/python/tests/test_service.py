@@ -76,14 +76,15 @@ class Case(unittest.TestCase):
 
 
 class Writes(Case):
-    def test_a_write_needs_one_request(self) -> None:
+    def test_only_the_first_write_needs_a_second_request(self) -> None:
         service = self.connect()
         self.liar.requests.clear()
         result = service.write("/app/write", [1], claims=b"[1]")
         assert result.receipt
         self.assertEqual((result.json(), str(result.transaction_id), result.wrote, result.replayed), (6, "2.6", True, False))
-        self.assertEqual([request.path for request in self.liar.requests], ["/app/write"])
         self.assertEqual(synod_client.State.parse(self.file.read_bytes()).root, result.receipt.root)
+        service.write("/app/write")
+        self.assertEqual([request.path for request in self.liar.requests], ["/node/version", "/app/write", "/app/write"])
         self.assertEqual(service.receipt("2.6").claims_digest, result.receipt.claims_digest)
 
     def test_a_commit_without_a_receipt_is_still_a_commit_error(self) -> None:
