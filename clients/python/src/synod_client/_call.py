@@ -79,7 +79,7 @@ class Call:
         }
         request = Request(
             self.method,
-            node.url.join(self.path),
+            _query.url_at(node.url, self.path),
             node.deadline,
             headers,
             self.body,

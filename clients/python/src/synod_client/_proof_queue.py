@@ -1,7 +1,6 @@
 """The roots of concurrent calls, which share one request for their consistency proofs."""
 
 import threading
-from collections import deque
 
 from .roots import SignedRoot
 
@@ -14,7 +13,7 @@ class ProofQueue:
     def __init__(self) -> None:
         self._lock = threading.Lock()
         self._waiting: dict[SignedRoot, str] = {}  # with the signer, in the order of arrival
-        self._proven: deque[SignedRoot] = deque(maxlen=_PROVEN_MAX)  # the known root extends these, and so will each later one
+        self._proven: dict[SignedRoot, None] = {}  # oldest first. The known root extends these, and so will each later one
 
     def add(self, root: SignedRoot) -> None:
         signer = root.signer
@@ -36,7 +35,9 @@ class ProofQueue:
     def set_proven(self, root: SignedRoot) -> None:
         with self._lock:
             self._waiting.pop(root, None)
-            self._proven.append(root)
+            self._proven[root] = None
+            if len(self._proven) > _PROVEN_MAX:
+                del self._proven[next(iter(self._proven))]
 
     def is_proven(self, root: SignedRoot) -> bool:
         with self._lock:

@@ -5,6 +5,7 @@ from collections.abc import Iterable, Mapping
 from datetime import date
 from decimal import Decimal
 from enum import Enum
+from functools import lru_cache
 from typing import Any
 from urllib.parse import quote
 from uuid import UUID
@@ -15,6 +16,8 @@ from .txid import TxID
 
 #: Names with values, or a query that is already encoded.
 Params = Mapping[str, Any] | Iterable[tuple[str, Any]] | str
+
+_ANY_NODE = httpx.URL("https://node")
 
 
 def target(path: str, params: Params | None) -> str:
@@ -28,10 +31,15 @@ def target(path: str, params: Params | None) -> str:
     if re.search(r"[\x00-\x1f\x7f#]", path):
         raise ValueError(f"the path {path[:200]!r} has a # or a control character: pass such values as params={{name: value}}")
     try:
-        httpx.URL(path)
+        url_at(_ANY_NODE, path)
     except httpx.InvalidURL as error:
         raise ValueError(f"the path with its query is invalid: {error}") from None
     return path
+
+
+@lru_cache(maxsize=64)  # httpx parses slowly, and each call needs its URL several times
+def url_at(node: httpx.URL, path: str) -> httpx.URL:
+    return node.join(path)
 
 
 def without(path: str, name: str) -> str:
@@ -42,7 +50,7 @@ def without(path: str, name: str) -> str:
 
 def is_built_in(path: str) -> bool:
     """Whether the node itself serves a path. It then ignores idempotency keys."""
-    return re.match("/(gov|node)(/|$)", httpx.URL("https://node").join(path).path) is not None
+    return re.match("/(gov|node)(/|$)", url_at(_ANY_NODE, path).path) is not None
 
 
 def _encode(params: Params) -> str:

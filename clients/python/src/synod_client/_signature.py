@@ -2,6 +2,7 @@
 
 from collections.abc import Sequence
 from dataclasses import dataclass
+from functools import lru_cache
 from hashlib import sha256
 
 from . import _cose, _x509
@@ -24,8 +25,9 @@ class Signature:
     kid: bytes  # the fingerprint of the key
 
     @classmethod
+    @lru_cache(maxsize=16)  # a write asks several times who has signed its receipt and its root
     def parse(cls, data: bytes) -> "Signature":
-        """Reads a signature or a COSE receipt, or raises ValueError."""
+        """Reads a signature or a COSE receipt, or raises ValueError. Callers share the result, so none may change it."""
         message = _cose.Message.parse(data)
         header = message.header
         if message.payload is not None or field(header, _cose.VDS, int) != _CCF_LEDGER:

@@ -1,0 +1,62 @@
+"""What saves CPU time must change no verdict."""
+
+import base64
+from dataclasses import replace
+from unittest import mock
+
+import httpx
+from liar import Identity, Request, Response
+from test_service import Case, Honest
+
+from synod_client import ReceiptError, TxID, _proof_queue, _query, verify_cose_receipt
+
+
+def flipped(data: bytes, at: int) -> bytes:
+    changed = bytearray(data)
+    changed[at] ^= 1
+    return bytes(changed)
+
+
+class Caches(Case):
+    def test_a_verified_receipt_vouches_for_nothing_else(self) -> None:
+        receipt = self.connect().write("/app/write", content=b"a").receipt
+        assert receipt and receipt.root
+        pem = self.liar.identity.pem
+        self.assertEqual(verify_cose_receipt(receipt.data, pem), receipt)
+        self.fails(ReceiptError, "wrong_service", verify_cose_receipt, receipt.data, Identity().pem)
+        self.fails(ReceiptError, "claims", verify_cose_receipt, receipt.data, pem, claims=b"b")
+        for at in receipt.data.index(receipt.claims_digest), receipt.data.index(str(receipt.root.transaction_id).encode()), -1:
+            self.fails(ReceiptError, "bad_signature", verify_cose_receipt, flipped(receipt.data, at), pem)
+        self.fails(ReceiptError, "bad_signature", replace(receipt.root, root=bytes(32)).verify, pem)
+        self.fails(ReceiptError, "malformed", replace(receipt.root, transaction_id=TxID(2, 99)).verify, pem)
+
+    def test_a_changed_receipt_of_a_repeated_write_is_refused(self) -> None:
+        service = self.connect()
+        receipt = service.write("/app/write", idempotency_key="same").receipt
+        assert receipt
+
+        def changed(_: Request, honest: Honest) -> Response:
+            response = honest()
+            response.headers["x-synod-cose-receipt"] = base64.b64encode(flipped(receipt.data, -1)).decode()
+            return response
+
+        self.liar.lies["/app/write"] = changed
+        self.fails(ReceiptError, "bad_signature", service.write, "/app/write", idempotency_key="same")
+
+    def test_only_the_newest_proven_roots_are_kept(self) -> None:
+        service = self.connect()
+        old = service.sync()
+        self.liar.grow(1)
+        new = service.sync()
+        queue = _proof_queue.ProofQueue()
+        with mock.patch.object(_proof_queue, "_PROVEN_MAX", 1):
+            queue.set_proven(old)
+            queue.set_proven(new)
+        self.assertTrue(queue.is_proven(new))
+        self.assertFalse(queue.is_proven(old))
+        self.assertFalse(queue.is_proven(replace(new, root=bytes(32))))
+
+    def test_a_url_depends_on_the_node_and_the_path(self) -> None:
+        for node in "https://a.invalid", "https://a.invalid:8000", "https://b.invalid":
+            for path in "/app/a", "/app/a?b=1":
+                self.assertEqual(str(_query.url_at(httpx.URL(node), path)), node + path)
