@@ -60,3 +60,14 @@ class Caches(Case):
         for node in "https://a.invalid", "https://a.invalid:8000", "https://b.invalid":
             for path in "/app/a", "/app/a?b=1":
                 self.assertEqual(str(_query.url_at(httpx.URL(node), path)), node + path)
+
+    def test_no_cookie_is_stored(self) -> None:
+        def with_cookie(_: Request, honest: Honest) -> Response:
+            response = honest()
+            response.headers["set-cookie"] = "a=b"
+            return response
+
+        self.liar.lies["/app/write"] = with_cookie
+        with mock.patch("http.cookiejar.CookieJar.set_cookie") as stored:
+            self.connect().write("/app/write")
+        stored.assert_not_called()

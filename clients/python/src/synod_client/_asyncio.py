@@ -10,18 +10,22 @@ import anyio
 import anyio.to_thread
 import httpx
 
-from ._runtime import LIMITS, Channel, Check, Semaphore, Trace, Wire, Wires
+from ._runtime import LIMITS, Channel, Check, Semaphore, Trace, Wire, Wires, WithoutCookies
 
 T = TypeVar("T")
 
 _THREADS_MAX = 16
 
 
+class _Client(WithoutCookies, httpx.AsyncClient):
+    pass
+
+
 class _Channel:
     _body: AsyncIterator[bytes]
 
     def __init__(self, context: ssl.SSLContext) -> None:
-        self._client = httpx.AsyncClient(verify=context, limits=LIMITS)
+        self._client = _Client(verify=context, limits=LIMITS)
         self._newest_socket: Any = None  # httpx leaves it open if its handshake is cancelled
         self._wires = Wires()
 

@@ -14,7 +14,7 @@ import httpx
 
 from . import _process
 from ._process import PerProcess
-from ._runtime import LIMITS, Channel, Check, Semaphore, Trace, Wire, Wires
+from ._runtime import LIMITS, Channel, Check, Semaphore, Trace, Wire, Wires, WithoutCookies
 
 T = TypeVar("T")
 
@@ -28,9 +28,13 @@ def complete(work: Awaitable[T]) -> T:
     raise AssertionError("the protocol has waited for something else than its runtime")
 
 
+class _Client(WithoutCookies, httpx.Client):
+    pass
+
+
 class _Channel:
     def __init__(self, context: ssl.SSLContext) -> None:
-        self._client = httpx.Client(verify=context, limits=LIMITS)
+        self._client = _Client(verify=context, limits=LIMITS)
         self._body: Iterator[bytes] = iter(())
         self._wires = Wires()
         # Nobody closes the copy of a client that a process pool unpickles for one task.

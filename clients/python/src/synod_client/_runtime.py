@@ -26,6 +26,17 @@ LIMITS = httpx.Limits(keepalive_expiry=30)
 Check = Callable[[], Awaitable[float]]
 
 
+class _NoCookies(httpx.Cookies):
+    def extract_cookies(self, response: httpx.Response) -> None:
+        pass
+
+
+class WithoutCookies:
+    """Keeps a client of httpx from searching each response for cookies, and from storing them. No request would send them."""
+
+    cookies: httpx.Cookies = _NoCookies()
+
+
 @dataclass(frozen=True)
 class Wire:
     """A connection of a channel."""
