@@ -1,14 +1,17 @@
-"""What saves CPU time must change no verdict."""
+"""What saves CPU time must change no verdict, and hide no silent node."""
 
 import base64
+import threading
 from dataclasses import replace
 from unittest import mock
 
 import httpx
 from liar import Identity, Request, Response
-from test_service import Case, Honest
+from test_service import Case, Honest, first
 
-from synod_client import ReceiptError, TxID, _proof_queue, _query, verify_cose_receipt
+from synod_client import ReceiptError, TxID, _http, _log, _probe, _proof_queue, _query, _standby, verify_cose_receipt
+
+PATIENCE_SECONDS = 60
 
 
 def flipped(data: bytes, at: int) -> bytes:
@@ -71,3 +74,41 @@ class Caches(Case):
         with mock.patch("http.cookiejar.CookieJar.set_cookie") as stored:
             self.connect().write("/app/write")
         stored.assert_not_called()
+
+
+class Standby(Case):
+    def test_a_quick_write_starts_no_thread(self) -> None:
+        service = self.connect()
+        with (
+            mock.patch.object(_http, "_WARN_SECONDS", PATIENCE_SECONDS),
+            mock.patch.object(_probe, "AFTER_SECONDS", PATIENCE_SECONDS),
+            mock.patch.object(_standby.Standby, "start") as start,
+        ):
+            service.write("/app/write")
+        start.assert_not_called()
+        self.assertEqual(_standby._own.waiting, set())
+
+    def test_silence_on_an_open_connection_is_logged(self) -> None:
+        logged = threading.Event()
+
+        def hold(_: Request, honest: Honest) -> Response:
+            logged.wait(PATIENCE_SECONDS)
+            return honest()
+
+        service = self.connect()
+        service.write("/app/write")
+        self.liar.lies["/app/write"] = first(hold)
+        with (
+            mock.patch.object(_http, "_WARN_SECONDS", 0.05),
+            mock.patch.object(_log._logger, "log", side_effect=lambda *_: logged.set()) as log,
+        ):
+            self.assertFalse(service.write("/app/write").replayed)
+        self.assertEqual(log.call_args_list[0].args[-1], "no response for 0.05 s")
+        self.assertEqual(len({request.port for request in self.liar.seen("/app/write")}), 1)
+
+    def test_threads_start_at_once_on_a_socket_that_would_not_start_them(self) -> None:
+        service = self.connect()
+        service.write("/app/write")
+        with mock.patch.object(_standby, "Wakes", type("Other", (), {})), mock.patch.object(_standby.Standby, "start") as start:
+            service.write("/app/write")
+        self.assertEqual(start.call_count, 2)

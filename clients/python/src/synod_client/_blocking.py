@@ -12,7 +12,7 @@ from typing import Any, TypeVar, cast
 
 import httpx
 
-from . import _process
+from . import _process, _standby
 from ._process import PerProcess
 from ._runtime import LIMITS, Channel, Check, Semaphore, Trace, Wire, Wires, WithoutCookies
 
@@ -33,6 +33,8 @@ class _Client(WithoutCookies, httpx.Client):
 
 
 class _Channel:
+    _url: httpx.URL  # of the last response
+
     def __init__(self, context: ssl.SSLContext) -> None:
         self._client = _Client(verify=context, limits=LIMITS)
         self._body: Iterator[bytes] = iter(())
@@ -42,20 +44,23 @@ class _Channel:
 
     async def send(self, request: httpx.Request, trace: Trace) -> httpx.Response:
         def on_step(event: str, details: dict[str, Any]) -> None:
+            if event.endswith(".connect_tcp.started"):  # the system blocks while it resolves and connects
+                _standby.start_all()
             self._wires.note(request.url, event, details)
             complete(trace(event))
 
         request.extensions["trace"] = on_step
+        self._prepare_to_block(request.url)
         response = self._client.send(request, stream=True)
+        self._url = request.url
         self._body = response.iter_raw()
         return response
 
     async def send_checked(self, request: httpx.Request, trace: Trace, seconds: float, check: Check) -> httpx.Response:
         checker = _Checker(seconds, check, lambda: _shut_down(self.wire(request.url)))
-        with suppress(RuntimeError):  # no thread can start while Python exits
-            checker.start()
         try:
-            return await self.send(request, trace)
+            with checker:
+                return await self.send(request, trace)
         except httpx.TransportError:
             if checker.interrupted:
                 raise httpx.ReadTimeout("timed out") from None
@@ -67,30 +72,55 @@ class _Channel:
         return self._wires.get(url.netloc)
 
     async def receive(self) -> bytes | None:
+        self._prepare_to_block(self._url)
         return next(self._body, None)
+
+    def _prepare_to_block(self, url: httpx.URL) -> None:
+        wire = self.wire(url)
+        if wire is None or not isinstance(wire.socket, _standby.Wakes):  # a proxy that uses TLS has another socket
+            _standby.start_all()
 
     async def close(self) -> None:
         self._client.close()
 
 
-class _Checker(threading.Thread):
+class _Alarm(_standby.Standby):
+    def __init__(self, seconds: float, ring: Callable[[], None]) -> None:
+        super().__init__(seconds)
+        self._ring = ring
+        self._done = threading.Event()
+
+    def run(self) -> None:
+        if not self._done.wait(self.left()):
+            self._ring()
+
+    def stop(self) -> None:
+        self._done.set()
+        if self.is_alive():
+            self.join()  # Python warns a program that forks while it has a second thread
+
+
+class _Checker(_standby.Standby):
     """Runs the checks of a request while the caller's thread waits for the response."""
 
     def __init__(self, seconds: float, check: Check, interrupt: Callable[[], None]) -> None:
-        super().__init__(daemon=True)
-        self._seconds, self._check, self._interrupt = seconds, check, interrupt
+        super().__init__(seconds)
+        self._check, self._interrupt = check, interrupt
         self._done, self._lock = threading.Event(), threading.Lock()
         self._checking = self.interrupted = False
 
     def run(self) -> None:
-        while self._seconds:
-            self._done.wait(self._seconds)
+        seconds = self.left()
+        while True:
+            self._done.wait(seconds)
             with self._lock:
                 if self._done.is_set():
                     return
                 self._checking = True
-            self._seconds = complete(self._check())
+            seconds = complete(self._check())
             self._checking = False
+            if not seconds:
+                break
         with self._lock:
             if not self._done.is_set():  # otherwise another request may have the connection by now
                 self.interrupted = True
@@ -142,16 +172,12 @@ class BlockingRuntime:
 
     @contextmanager
     def alarm(self, seconds: float, ring: Callable[[], None]) -> Iterator[None]:
-        timer = threading.Timer(seconds, ring)
-        timer.daemon = True
-        with suppress(RuntimeError):  # no thread can start while Python exits
-            timer.start()
+        alarm = _Alarm(seconds, ring)
         try:
-            yield
+            with alarm:
+                yield
         finally:
-            timer.cancel()
-            if timer.is_alive():
-                timer.join()  # Python warns a program that forks while it has a second thread
+            alarm.stop()
 
     async def offload(self, function: Callable[..., T], *args: Any) -> T:
         return function(*args)

@@ -1,5 +1,6 @@
 """TLS that checks the peer before anything is sent, and is safe to use while another thread forks."""
 
+import math
 import selectors
 import ssl
 import time
@@ -7,14 +8,14 @@ from collections.abc import Callable
 from functools import partial
 from typing import Any, TypeVar
 
-from . import _x509
+from . import _standby, _x509
 from ._process import in_openssl
 from .auth import ClientCertificate
 
 T = TypeVar("T")
 
 
-class _Socket(ssl.SSLSocket):
+class _Socket(ssl.SSLSocket, _standby.Wakes):
     """Waits for the network outside OpenSSL, so that a fork, which waits for `in_openssl`, never waits for a node."""
 
     def do_handshake(self, block: bool = False) -> None:
@@ -31,6 +32,7 @@ class _Socket(ssl.SSLSocket):
         self.setblocking(False)
         try:
             while True:
+                free = _standby.seconds_free()  # also if a node sends without end, so that nothing waits
                 try:
                     with in_openssl.get():
                         return operation()
@@ -38,16 +40,19 @@ class _Socket(ssl.SSLSocket):
                     event = selectors.EVENT_READ
                 except ssl.SSLWantWriteError:
                     event = selectors.EVENT_WRITE
-                self._wait(event, None if timeout is None else began + timeout - time.monotonic())
+                self._wait(event, math.inf if timeout is None else began + timeout - time.monotonic(), free)
         finally:
             self.settimeout(timeout)
 
-    def _wait(self, event: int, seconds: float | None) -> None:
+    def _wait(self, event: int, seconds: float, free: float) -> None:
+        """Fails after `seconds`, unless it has returned after `free`."""
+        limit = min(seconds, free)
         # Not epoll: it needs a descriptor of its own, and falls silent when another thread closes the socket.
         with getattr(selectors, "PollSelector", selectors.SelectSelector)() as selector:
             selector.register(self, event)
-            if not selector.select(seconds):
-                raise TimeoutError("timed out")
+            ready = selector.select(None if limit == math.inf else limit)
+        if not ready and limit == seconds:
+            raise TimeoutError("timed out")
 
 
 class _Buffered(ssl.SSLObject):
