@@ -39,10 +39,12 @@ export function unbase64(text: unknown): Bytes {
   return bytes
 }
 
-export function digestOf(text: unknown): Bytes {
+export function hexDigestOf(text: unknown): string {
   if (typeof text !== 'string' || !/^[0-9a-f]{64}$/.test(text)) throw new Error('not 64 lower-case hex characters')
-  return hexToBytes(text) as Bytes
+  return text
 }
+
+export const digestOf = (text: unknown): Bytes => hexToBytes(hexDigestOf(text)) as Bytes
 
 /** Decodes a text file as editors and PowerShell save it: UTF-8, or UTF-16 with a byte-order mark. */
 export function textOf(content: Content): string {

@@ -15,12 +15,12 @@ import { Deadline, isTransient, later, type Outgoing, Reply } from './http.js'
 import { tagOf } from './json-body.js'
 import { type Params, withParams } from './query.js'
 import {
+  checkCoseReceipt,
   checkExpected,
   type ExpectedClaims,
   parseCoseReceipt,
   type Receipt,
   type ReceiptOptions,
-  verifyCoseReceipt,
 } from './receipt.js'
 import { Again } from './retry.js'
 import { parseProof, sizeOf } from './root.js'
@@ -326,7 +326,8 @@ export async function verifiedReceipt(
   hint: Hint = { since: 0n },
 ): Promise<Receipt> {
   const bytes = given ?? (await session.fetch(`/node/receipt/cose?transaction_id=${transactionId}`, attempt)).body
-  const { kid, id } = parseCoseReceipt(bytes).signature
+  const parsed = parseCoseReceipt(bytes)
+  const { kid, id } = parsed.signature
   if (kid !== session.channel.certificate.key.fingerprint) {
     // A browser can reach a recovered service without any failure before. The trust check decides about its key.
     session.sawView(id.view)
@@ -337,18 +338,12 @@ export async function verifiedReceipt(
   if (verifyEarlier && kid !== channel.certificate.key.fingerprint && id.seqno < sizeOf(session.state.root)) {
     const { body } = await session.fetch(`/node/receipt?transaction_id=${transactionId}`, attempt)
     const receipt = await verifyEarlier(body, options)
+    checkExpected(parsed.leaves, { transactionId: receipt.transactionId, claimsDigest: receipt.claimsDigest })
     // No trusted key has signed the old root. The proof that the current ledger extends it does as much.
-    await session.checkPrefix(rootOf(bytes, receipt), attempt)
+    await session.checkPrefix(parsed.root, attempt)
     return receipt
   }
-  const receipt = await verifyCoseReceipt(bytes, options)
+  const receipt = await checkCoseReceipt(parsed, options)
   await session.accept(channel, receipt.root, hint, attempt)
   return receipt
-}
-
-/** Returns the root of a COSE receipt that is for the same transaction as a verified one. */
-function rootOf(bytes: Bytes, { transactionId, claimsDigest }: Receipt) {
-  const { leaves, root } = parseCoseReceipt(bytes)
-  checkExpected(leaves, { transactionId, claimsDigest })
-  return root
 }

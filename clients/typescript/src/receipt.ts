@@ -85,7 +85,14 @@ export async function verifyCoseReceipt(
 ): Promise<Receipt & { root: SignedRoot }> {
   checkOptions('verifyCoseReceipt', options)
   const bytes = typeof content === 'string' ? parsing('the receipt', () => unbase64(content)) : content
-  const { signature, leaves, roots, root } = parseCoseReceipt(bytes)
+  return checkCoseReceipt(parseCoseReceipt(bytes), options)
+}
+
+/** Is `verifyCoseReceipt` for a caller that has read the receipt already. */
+export async function checkCoseReceipt(
+  { bytes, signature, leaves, roots, root }: ReturnType<typeof parseCoseReceipt>,
+  options: ReceiptOptions,
+): Promise<Receipt & { root: SignedRoot }> {
   await checkSignature(
     signature,
     roots,
@@ -121,7 +128,7 @@ export function parseCoseReceipt(bytes: Uint8Array) {
     }
     const signed = base64(encodeMessage(signature.message))
     const root: SignedRoot = { version: 1, transaction_id: signature.id.text, root: hex(roots[0]), signature: signed }
-    return { signature, leaves: proofs.map(proof => proof.leaf), roots, root }
+    return { bytes, signature, leaves: proofs.map(proof => proof.leaf), roots, root }
   })
 }
 

@@ -1,5 +1,5 @@
 // Signed roots of the ledger, and proofs that one extends another.
-import { type Bytes, type Content, digestOf, hex, sha256, unbase64 } from './bytes.js'
+import { type Bytes, type Content, digestOf, hex, hexDigestOf, sha256, unbase64 } from './bytes.js'
 import { label } from './cose.js'
 import { HistoryError, parsing, ReceiptError } from './errors.js'
 import { fieldsOf, listOf, parseJSON } from './json.js'
@@ -32,7 +32,7 @@ function rootOf(input: unknown): SignedRoot {
   const { id, message } = parseLedgerSignature(unbase64(signature))
   if (message.unprotected.has(label.proofs)) throw new Error('its signature has proofs: verify it as a receipt')
   if (parseTxID(transaction_id).text !== id.text) throw new Error(`its signature is for transaction ${id.text}`)
-  return { version: 1, transaction_id: id.text, root: hex(digestOf(root)), signature: signature as string }
+  return { version: 1, transaction_id: id.text, root: hexDigestOf(root), signature: signature as string }
 }
 
 /** Reads a root that is a field of other JSON. Its signature is not checked. */
@@ -40,7 +40,7 @@ export const parseRoot = (value: unknown): SignedRoot =>
   parsing('the root', () => rootOf(typeof value === 'object' ? value : undefined))
 
 export const parseProof = (value: unknown): string[] =>
-  parsing('the consistency proof', () => listOf(value, hashesMax).map(hash => hex(digestOf(hash))))
+  parsing('the consistency proof', () => listOf(value, hashesMax).map(hexDigestOf))
 
 /** Verifies a signed root, or its JSON. Throws a ReceiptError. */
 export async function verifyRoot(input: SignedRoot | Content, trust: Trust): Promise<SignedRoot> {
@@ -55,8 +55,12 @@ export async function verifyRoot(input: SignedRoot | Content, trust: Trust): Pro
  * order. Their signatures are not checked: use verifyRoot.
  */
 export function verifyConsistency(known: SignedRoot, seen: SignedRoot, proof: string[]): void {
-  const [older, newer] = [parseRoot(known), parseRoot(seen)].sort((a, b) => Number(sizeOf(a) - sizeOf(b)))
-  const hashes = parseProof(proof)
+  checkConsistency(parseRoot(known), parseRoot(seen), parseProof(proof))
+}
+
+/** Is `verifyConsistency` for what this package has parsed already. Parsing costs more than the proof. */
+export function checkConsistency(known: SignedRoot, seen: SignedRoot, hashes: string[]): void {
+  const [older, newer] = sizeOf(known) <= sizeOf(seen) ? [known, seen] : [seen, known]
   const same = sizeOf(older) === sizeOf(newer)
   const roots = same ? hashes.length === 0 && [newer.root, newer.root] : rootsOf(sizeOf(older), sizeOf(newer), hashes)
   if (!roots || roots[1] !== newer.root) throw new HistoryError('bad_proof', known, seen)

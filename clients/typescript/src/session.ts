@@ -13,7 +13,7 @@ import {
 import type { OutageLog } from './log.js'
 import { exchangeWatched } from './probe.js'
 import { ReleaseCheck } from './release.js'
-import { parseProof, parseRoot, type SignedRoot, signerOf, sizeOf, verifyConsistency, verifyRoot } from './root.js'
+import { checkConsistency, parseProof, parseRoot, type SignedRoot, signerOf, sizeOf, verifyRoot } from './root.js'
 import { Again, backOff, busyPause, join } from './retry.js'
 import type { Identity, State, Accepted } from './state.js'
 import { parseTxID } from './txid.js'
@@ -257,7 +257,7 @@ export class Session {
     }
     const hint = { since, proof: shown.proof }
     // The trust check had a connection of its own, so the host can lead this one to another copy of the service.
-    if (floor) verifyConsistency(floor, shown.root, await this.#proof(channel, floor, shown.root, hint, attempt))
+    if (floor) checkConsistency(floor, shown.root, await this.#proof(channel, floor, shown.root, hint, attempt))
     await this.#extend(channel, shown.root, hint, attempt, identity)
     return shown.root
   }
@@ -297,7 +297,7 @@ export class Session {
   async checkPrefix(root: SignedRoot, attempt: Attempt): Promise<void> {
     const known = this.state.root
     try {
-      verifyConsistency(known, root, await this.#proof(this.channel, known, root, { since: 0n }, attempt))
+      checkConsistency(known, root, await this.#proof(this.channel, known, root, { since: 0n }, attempt))
     } catch (error) {
       if (!(error instanceof HistoryError)) throw error
       throw new ReceiptError('wrong_service', "the receipt has another key, and is not in the service's ledger")
@@ -367,7 +367,7 @@ export class Session {
       if (advances) this.#proving = fetching.then(done, done)
       const proof = await fetching
       try {
-        verifyConsistency(known, seen, proof)
+        checkConsistency(known, seen, proof)
       } catch (error) {
         // A recovery from a shorter ledger: no one key has signed both roots.
         const recovered = error instanceof HistoryError && error.fork && signerOf(known) !== signerOf(seen)
@@ -456,7 +456,7 @@ const nameOf = (root: SignedRoot) => `${sizeOf(root)} ${root.root}`
 
 function isConsistent(a: SignedRoot, b: SignedRoot, proof: string[]): boolean {
   try {
-    verifyConsistency(a, b, proof)
+    checkConsistency(a, b, proof)
     return true
   } catch {
     return false

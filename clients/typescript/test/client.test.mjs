@@ -46,6 +46,24 @@ test('a write returns a verified receipt, and only the first needs a second requ
   )
 })
 
+test('after a verified write, a changed receipt or proof is refused', async t => {
+  const changes = { 'x-synod-cose-receipt': 'bad_signature', 'x-synod-consistency-proof': 'bad_proof' }
+  for (const [name, kind] of Object.entries(changes)) {
+    const { mock, client } = await open(t)
+    await client.write('/app/write')
+    const { root } = client.state
+    mock.lies['/app/write'] = (_, truth) => {
+      const reply = truth()
+      const bytes = Buffer.from(reply.headers[name], 'base64')
+      bytes[bytes.length - 1] ^= 1
+      reply.headers[name] = bytes.toString('base64')
+      return reply
+    }
+    await assert.rejects(client.write('/app/write'), { kind })
+    assert.deepEqual(client.state.root, root)
+  }
+})
+
 const running = version => () => ({ body: { ccf_version: version } })
 
 test('an old node gets reads, and writes only after its upgrade', async t => {
