@@ -65,15 +65,17 @@ export async function exchangeWatched(
   signal: AbortSignal,
 ): Promise<Reply> {
   const deadline = new Deadline(times.attempt, signal)
-  const done = new AbortController()
+  let watching: AbortController | undefined // few requests get that far, and an abort is not cheap
   let keyOf: (() => string | undefined) | undefined
   const watch = async () => {
-    while (!done.signal.aborted) {
+    watching = new AbortController()
+    const done = watching.signal
+    while (!done.aborted) {
       const node = keyOf?.()
       const probed = node === undefined ? undefined : await prober.ask(url.origin)
       const passed = probed !== undefined && probed.node === node
-      if (passed && !done.signal.aborted) deadline.restart(times.attempt)
-      await sleep(passed ? times.after : times.gap, done.signal)
+      if (passed && !done.aborted) deadline.restart(times.attempt)
+      await sleep(passed ? times.after : times.gap, done)
     }
   }
   const timer = setTimeout(watch, times.after)
@@ -84,7 +86,7 @@ export async function exchangeWatched(
     return await collect(stream)
   } finally {
     clearTimeout(timer)
-    done.abort()
+    watching?.abort()
     deadline.release()
   }
 }
