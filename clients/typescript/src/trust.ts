@@ -45,11 +45,6 @@ export async function checkTrust(
   }
 
   const [{ runVerifier }, module] = await Promise.all([import('./verifier.js'), anchor.verifier()])
-  const responses: Record<string, { status: number; body: string }> = {}
-  const keep = (path: string, reply: Reply) => {
-    responses[path] = { status: reply.status, body: base64(reply.body) }
-  }
-  keep('/node/network', network)
   const question = {
     nonce: randomHex(32),
     policy: anchor.policy && base64(anchor.policy),
@@ -57,10 +52,14 @@ export async function checkTrust(
     node_certificate: probe.peer,
     state,
     linked,
-    responses,
   }
   for (let round = 0; round < roundsMax; round++) {
-    const { need, error, trusted } = await runVerifier(module, { ...question, time: new Date().toISOString() })
+    // Also those that it has not asked for yet, because each round repeats the work of the last.
+    const responses = Object.fromEntries(
+      [...fetched].map(([path, { status, body }]) => [path, { status, body: base64(body) }]),
+    )
+    const time = new Date().toISOString()
+    const { need, error, trusted } = await runVerifier(module, { ...question, responses, time })
     if (error && temporary.includes(error.reason)) {
       throw new Again(error.message, { cause: new IdentityError(error.reason, error.message), answered: true })
     }
@@ -75,7 +74,7 @@ export async function checkTrust(
         warnings: trusted.warnings,
       }
     }
-    for (const path of need ?? []) keep(path, await get(path))
+    for (const path of need ?? []) await get(path)
   }
   throw new EvidenceError('rounds', `the verifier has no verdict after ${roundsMax} rounds`)
 }

@@ -1,7 +1,7 @@
 """Decides whether to trust a node, and by which service certificate."""
 
 import secrets
-from collections.abc import Awaitable, Callable
+from collections.abc import Awaitable, Callable, Mapping
 from contextlib import suppress
 from dataclasses import dataclass, replace
 from datetime import datetime, timezone
@@ -79,13 +79,16 @@ class Trust:
                 return verdict
             with deadline.stopped():  # the compilation can take longer than the caller's whole timeout
                 await runtime.offload(load_verifier)
-            return await self._ask_verifier(runtime, peer, state, linked, get)
+            return await self._ask_verifier(runtime, peer, state, linked, get, fetched)
         finally:
             await connections.close()
 
-    async def _ask_verifier(self, runtime: Runtime, peer: x509.Certificate, state: State | None, linked: bool, get: _Get) -> Verdict:
+    async def _ask_verifier(
+        self, runtime: Runtime, peer: x509.Certificate, state: State | None, linked: bool, get: _Get, fetched: Mapping[str, Result]
+    ) -> Verdict:
+        """`get` adds to `fetched`. The verifier gets all of those responses, because each round repeats the work of the last."""
         now = datetime.now(timezone.utc).strftime("%Y-%m-%dT%H:%M:%SZ")
-        question: dict[str, Any] = {"time": now, "nonce": secrets.token_hex(32), "node_certificate": _x509.pem(peer), "responses": {}}
+        question: dict[str, Any] = {"time": now, "nonce": secrets.token_hex(32), "node_certificate": _x509.pem(peer)}
         if self.policy is not None:
             question["policy"] = _parse.to_base64(self.policy)
         if self.pinned is not None:
@@ -94,14 +97,14 @@ class Trust:
             question["state"] = state.to_dict()
             question["linked"] = linked
         for _ in range(_ROUNDS_MAX + 1):
+            question["responses"] = {path: {"status": got.status, "body": _parse.to_base64(got.body)} for path, got in fetched.items()}
             answer = await runtime.offload(run_verifier, question)
             if error := answer.get("error"):
                 raise _refusal(error["stage"], error["reason"], error["message"])
             if trusted := answer.get("trusted"):
                 return _verdict(trusted)
             for path in answer["need"]:
-                result = await get(path)
-                question["responses"][path] = {"status": result.status, "body": _parse.to_base64(result.body)}
+                await get(path)
         raise EvidenceError(f"the verifier has no verdict after {_ROUNDS_MAX} rounds", "verifier")
 
 
