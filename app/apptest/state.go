@@ -18,8 +18,8 @@ func (s *Service) Read(f func(tx app.Tx)) {
 	f(tx)
 }
 
-// Write runs f as a transaction without a request, and returns the transaction's ID. After
-// a conflict, f runs again.
+// Write runs f as a transaction without a request, and returns the transaction's ID once it is
+// committed, so that the next request reads it. After a conflict, f runs again.
 func (s *Service) Write(f func(tx app.Tx)) synod.TxID {
 	s.t.Helper()
 	for {
@@ -30,6 +30,7 @@ func (s *Service) Write(f func(tx app.Tx)) synod.TxID {
 		if err != nil {
 			s.t.Fatalf("apptest: write: %s", err)
 		}
+		s.wait(id)
 		return id
 	}
 }

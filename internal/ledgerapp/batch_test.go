@@ -207,6 +207,8 @@ func TestABatchSucceedsOnlyIfAllLinesAreCommitted(t *testing.T) {
 	queued := failed(503, synod.CodeNodeBusy, "Too many requests wait.")
 	left := failed(503, synod.CodeNodeBusy, "The client has left.")
 	left.Close = true
+	pending := ordered("2.7", synod.TxPending)
+	pending.Status = 424
 	closed := func() *app.Response { return failed(404, synod.CodeFrontendNotOpen, "Frontend is not open.") }
 	for name, c := range map[string]struct {
 		steps   []*app.Response
@@ -215,7 +217,7 @@ func TestABatchSucceedsOnlyIfAllLinesAreCommitted(t *testing.T) {
 	}{
 		"committed":   {[]*app.Response{checked, first, ordered("2.7", synod.TxCommitted)}, 200, `"lastTransactionId":"2.7"`},
 		"new view":    {[]*app.Response{checked, first, ordered("3.7", synod.TxCommitted)}, 503, "another primary"},
-		"pending":     {[]*app.Response{checked, first, ordered("2.7", synod.TxPending)}, 504, "2 of its 2 entries got a transaction, from 2.5 to 2.7"},
+		"pending":     {[]*app.Response{checked, first, pending}, 504, "2 of its 2 entries got a transaction, from 2.5 to 2.7"},
 		"rolled back": {[]*app.Response{checked, first, failed(503, synod.CodeTransactionReplicationFailed, "Undone.")}, 503, "Undone. Send the batch again; this duplicates"},
 		"no response": {[]*app.Response{checked, {Status: 504, Body: []byte("No response")}}, 504, "perhaps the next one. No response."},
 		"refused":     {[]*app.Response{checked, failed(400, wire.CodeTooManyTags, "Full.")}, 400, "Full."},
@@ -231,7 +233,8 @@ func TestABatchSucceedsOnlyIfAllLinesAreCommitted(t *testing.T) {
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			resp := new(front).intercept(&app.Request{Method: "POST", Path: "/app/batches", Body: []byte("1\n2")}, func(req *app.Request) *app.Response {
-				if waits := req.Header.Has(waitHeader); waits != (string(req.Body) == "2") || req.URL != "/app/batches"+v {
+				waits := req.Header.Get(waitHeader) == "committed"
+				if waits != (string(req.Body) == "2") || req.URL != "/app/batches"+v {
 					t.Errorf("%s: the step %+v", name, req)
 				}
 				step := c.steps[0]

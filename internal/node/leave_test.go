@@ -109,9 +109,11 @@ func TestRetiredFollowerCanBeRemoved(t *testing.T) {
 		}
 		return nil
 	})
-	// It goes on responding to reads from what it has. The primary takes nothing from it:
+	// It goes on responding to local reads from what it has. The primary takes nothing from it:
 	// it could speak for anybody.
-	s.shows(follower, 1, "one")
+	if a := s.request(follower, "GET", "/app/log/private?id=1", "", "x-synod-consistency", "local"); !strings.Contains(a.body, `"one"`) {
+		t.Errorf("a local read on a retired node: %d %s", a.status, a.body)
+	}
 	if a := s.request(follower, "POST", "/app/log/private", `{"id":2,"msg":"two"}`); a.status != 503 || !strings.Contains(a.body, synod.CodeInvalidNodeState) {
 		t.Errorf("a write by way of a retired node: %d %s", a.status, a.body)
 	}
