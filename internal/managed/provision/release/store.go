@@ -260,6 +260,9 @@ func copyBinary(to, from string) error {
 	})
 }
 
+// ownArgs make the running binary a node.
+var ownArgs = []string{"node"}
+
 // FindNode returns the binary for nodes: named, if it is not empty; else synod-node in the directory
 // of the running binary; else the running binary itself with the argument "node".
 func FindNode(named string) (path string, args []string, err error) {
@@ -267,7 +270,7 @@ func FindNode(named string) (path string, args []string, err error) {
 		return path, nil, err
 	}
 	path, err = os.Executable()
-	return path, []string{"node"}, err
+	return path, ownArgs, err
 }
 
 // FindLedger is like FindNode for synod-ledger. It returns nil if there is none.

@@ -21,8 +21,11 @@ var reportedVersion = regexp.MustCompile(`synod-\d+\.\d+\.\d+`)
 
 // askVersion returns the version that the binary of r reports. It returns "" for a measured image, and for a binary
 // that is missing or reports none. The nodes of such a release tell their version when they run.
+//
+// A server's own program is not asked: its release has the version in its name, and a program that only embeds
+// the server, such as a test, would start itself without end.
 func (r Release) askVersion(ctx context.Context) string {
-	if r.Machine != nil {
+	if r.Machine != nil || slices.Equal(r.Args, ownArgs) {
 		return ""
 	}
 	ctx, cancel := context.WithTimeout(ctx, askTimeout)

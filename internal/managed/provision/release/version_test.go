@@ -36,6 +36,17 @@ func TestOldBinaryIsNotAdded(t *testing.T) {
 	testkit.Must(store.AddBinaries(Release{Name: "next", Path: present}, ""))
 }
 
+func TestServerDoesNotStartItsOwnProgramToAskIt(t *testing.T) {
+	store := testkit.Must(Open(t.TempDir()))
+	// If this binary were asked, it would be refused.
+	own := Release{Path: binaryOf(t, t.TempDir(), "synod-0.5.0"), Args: ownArgs}
+	name := testkit.Must(store.AddBinaries(own, "synod-0.6.0")).Name
+	store.AskVersions(t.Context())
+	if IsTooOld(store, name, model.Network{}) {
+		t.Error("the binary was run")
+	}
+}
+
 func TestStoredReleaseIsJudgedByItsBinaryOrElseByItsName(t *testing.T) {
 	for _, tc := range []struct {
 		name, binary string
