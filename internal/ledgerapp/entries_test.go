@@ -259,11 +259,17 @@ func TestAMillionCollectionsFit(t *testing.T) {
 }
 
 func TestAWaitWithoutCommitIsNoSuccess(t *testing.T) {
-	for status, want := range map[synod.TxStatus]string{synod.TxPending: "504 " + synod.CodeTransactionOutcomeUnknown, synod.TxInvalid: "503 " + wire.CodeRolledBack} {
-		resp := new(front).intercept(&app.Request{Method: "POST", Query: "waitForCommit=true"}, func(*app.Request) *app.Response {
-			return &app.Response{Status: 200, Header: app.Header{{Name: "x-synod-status", Value: string(status)}}}
-		})
-		if strconv.Itoa(resp.Status) != want[:3] || !strings.Contains(string(resp.Body), want[4:]) {
+	for status, c := range map[synod.TxStatus]struct {
+		given *app.Response
+		want  string
+	}{
+		synod.TxPending: {refusal(synod.Errorf(424, synod.CodeTransactionOutcomeUnknown, "Unknown.")), "424 " + synod.CodeTransactionOutcomeUnknown},
+		synod.TxUnknown: {&app.Response{Status: 504, Body: []byte("No response")}, "424 " + synod.CodeTransactionOutcomeUnknown},
+		synod.TxInvalid: {refusal(synod.Errorf(503, synod.CodeTransactionReplicationFailed, "Undone.")), "503 " + wire.CodeRolledBack},
+	} {
+		c.given.Header.Set(statusHeader, string(status))
+		resp := new(front).intercept(&app.Request{Method: "POST", Query: "waitForCommit=true"}, func(*app.Request) *app.Response { return c.given })
+		if strconv.Itoa(resp.Status) != c.want[:3] || !strings.Contains(string(resp.Body), c.want[4:]) {
 			t.Errorf("%s: %d %s", status, resp.Status, resp.Body)
 		}
 	}

@@ -14,7 +14,7 @@ func TestRefusalNamesTheRoleThatTheCommandNeeds(t *testing.T) {
 		"network list":                           "reader",
 		"network show x":                         "reader",
 		"network create x --after-reboot people": "operator",
-		"network up x":                           "operator",
+		"network up xyz":                         "operator",
 		"network update x --node-count 3":        "operator",
 		"network recover x --yes":                "operator",
 		"network nodes replace x abcd":           "operator",
