@@ -1,7 +1,7 @@
 package app
 
 // Interceptor surrounds the requests of an application. next routes a request, authenticates it, runs or
-// forwards it, and waits for what its headers ask. An Interceptor can pass a changed copy of req to next, change
+// forwards it, and waits for its commit. An Interceptor can pass a changed copy of req to next, change
 // the response, or respond itself. It must not change method, path or certificate.
 //
 // It can call next several times, but only one call after the other. Each call is a request of the client's

@@ -20,7 +20,7 @@ func TestEachCallOfNextIsARequestOfItsOwn(t *testing.T) {
 	a.Intercept(func(req *app.Request, next func(*app.Request) *app.Response) *app.Response {
 		for i, header := range []app.Header{
 			{{Name: "idempotency-key", Value: "the key of the first call"}},
-			{{Name: "x-synod-wait", Value: "committed"}},
+			{{Name: "x-synod-wait", Value: "ordered"}},
 			{{Name: "x-synod-wait", Value: "wrong"}},
 			nil,
 		} {
@@ -39,7 +39,7 @@ func TestEachCallOfNextIsARequestOfItsOwn(t *testing.T) {
 	for i, want := range []struct {
 		status int
 		waited string
-	}{{204, ""}, {204, "Committed"}, {400, ""}, {204, ""}} {
+	}{{204, "Committed"}, {204, ""}, {400, ""}, {204, "Committed"}} {
 		got := responses[i]
 		ids[got.Header.Get(app.TransactionHeader)] = true
 		if got.Status != want.status || got.Header.Get("x-synod-status") != want.waited {

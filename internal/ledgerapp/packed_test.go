@@ -112,6 +112,8 @@ func TestEachPackMustBeCommittedButMayBeOfAnotherView(t *testing.T) {
 		return &app.Response{Status: 204, Header: append(more, app.Field{Name: app.TransactionHeader, Value: id}, app.Field{Name: statusHeader, Value: string(status)})}
 	}
 	replayed := step("2.5", synod.TxCommitted, app.Field{Name: replayedHeader, Value: "true"})
+	pending := step("2.5", synod.TxPending)
+	pending.Status = 424
 	expired := refusal(synod.Errorf(410, synod.CodeIdempotencyKeyExpired, "Forgotten."))
 	for name, c := range map[string]struct {
 		steps  []*app.Response
@@ -119,7 +121,7 @@ func TestEachPackMustBeCommittedButMayBeOfAnotherView(t *testing.T) {
 	}{
 		"after an election":     {[]*app.Response{replayed, step("3.9", synod.TxCommitted)}, 200},
 		"no primary":            {[]*app.Response{refusal(synod.Errorf(503, synod.CodeInternalError, "No primary."))}, 503},
-		"pending":               {[]*app.Response{step("2.5", synod.TxPending)}, 504},
+		"pending":               {[]*app.Response{pending}, 504},
 		"expired":               {[]*app.Response{replayed, expired}, 410},
 		"expired after a write": {[]*app.Response{step("2.5", synod.TxCommitted), expired}, 503},
 	} {
