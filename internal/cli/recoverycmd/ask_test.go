@@ -40,15 +40,21 @@ func TestNoAnswerAcceptsALoss(t *testing.T) {
 }
 
 func TestHonestUseOfVirtualNodesGivesNoWarning(t *testing.T) {
-	for name, warns := range map[string]bool{
-		"honest": false, "a vote that has passed": false, "a rejected vote": false, "a silent keeper": false, "no state": false, "a newer join policy": false,
-		"a vote without effect": true,
-	} {
+	for _, name := range []string{"honest", "a vote that has passed", "a rejected vote", "a silent keeper", "no state", "a newer join policy"} {
 		l := newLaptop(t, storyNamed(name+" (virtual)"))
 		l.typed = "n\n"
 		said, needs := l.run(t, "approve", "--no-wait")
-		if needs != "-" || strings.Contains(said, "warning") != warns || l.hasDigest(said) {
-			t.Errorf("%s: got %q, want a share, no digest, and a warning: %t:\n%s", name, needs, warns, said)
+		if needs != "-" || strings.Contains(said, "warning") || l.hasDigest(said) {
+			t.Errorf("%s: got %q, want a share, no digest, and no warning:\n%s", name, needs, said)
 		}
+	}
+}
+
+func TestVoteWithoutEffectIsAQuestionOnVirtualNodesToo(t *testing.T) {
+	l := newLaptop(t, storyNamed("a vote without effect (virtual)"))
+	l.typed = "n\n"
+	said, needs := l.run(t, "approve", "--no-wait")
+	if needs != "refused" || !strings.Contains(said, "you have voted for proposal") {
+		t.Errorf("got %q, want a refusal after a question about the vote:\n%s", needs, said)
 	}
 }

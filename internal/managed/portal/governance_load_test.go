@@ -26,7 +26,7 @@ func TestPreviewNamesTheExceptionOfAProposedApplication(t *testing.T) {
 
 func TestPreviewNamesNodesThatAreTooOld(t *testing.T) {
 	const proposal = `{"actions":[{"name":"set_js_app","args":{"bundle":{"metadata":{"endpoints":{}},"modules":[{"name":"synod/db.js","module":""}]}}}]}`
-	got := loadFaults(t.Context(), []byte(proposal), []model.NodeStatus{{Release: "synod-0.4.0-ab"}, {Ordinal: 1, Release: "synod-0.3.0-cd"}})
+	got := loadFaults(t.Context(), []byte(proposal), []model.NodeStatus{{Release: "synod-0.6.0-ab"}, {Ordinal: 1, Release: "synod-0.3.0-cd"}})
 	if len(got) != 1 || !strings.HasPrefix(got[0], "Node 1 runs synod-0.3.0-cd, but the application needs") {
 		t.Errorf("got %q", got)
 	}

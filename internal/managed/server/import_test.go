@@ -113,7 +113,7 @@ func TestPromisedDocumentsInTheStore(t *testing.T) {
 		u := &upgrade{Server: &Server{Options: Options{Data: dir}, log: slog.New(slog.DiscardHandler)}, t: t}
 		t.Cleanup(u.stop)
 		u.must(u.start())
-		u.wantReleasedState(map[string]int{"0.3.0": 2, "0.4.0": 3, "0.5.0": 3}[version])
+		u.wantReleasedState(map[string]int{"0.3.0": 2, "0.4.0": 3, "0.5.0": 3, "0.6.0": 3}[version])
 	}
 }
 

@@ -75,7 +75,7 @@ func TestPromisedDataOfEachReleaseIsRead(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		size := map[string]float64{"0.2.0": 92_900, "0.3.0": 103_200, "0.4.0": 114_900, "0.5.0": 114_800}[version]
+		size := map[string]float64{"0.2.0": 92_900, "0.3.0": 103_200, "0.4.0": 114_900, "0.5.0": 114_800, "0.6.0": 115_800}[version]
 		if got := r.Network.Ledger; len(r.Nodes) == 0 || !slices.ContainsFunc(got, func(v float64) bool { return v > size-100 && v < size+100 }) {
 			t.Errorf("%s: got %d nodes and the sizes %v, want a node with a ledger of %.0f bytes", version, len(r.Nodes), got, size)
 		}

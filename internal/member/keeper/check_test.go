@@ -88,11 +88,11 @@ func TestForkWithTheSameTransactionIDsGetsNoSignature(t *testing.T) {
 	}
 }
 
-func TestSetupNamesAnOldNode(t *testing.T) {
+func TestSetupRefusesANodeWithoutKeepers(t *testing.T) {
 	cl := dialFake(t)
 	_, err := Setup(t.Context(), Options{Dir: t.TempDir()}, Plan{Client: cl, Settings: Settings{URLs: []string{cl.URL()}}})
-	if err == nil || !strings.Contains(err.Error(), "0.3.0") {
-		t.Errorf("got %v, want the release that lacks keepers", err)
+	if err == nil || !strings.Contains(err.Error(), "knows no keepers") {
+		t.Errorf("got %v, want a refusal that names the cause", err)
 	}
 }
 

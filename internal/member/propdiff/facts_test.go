@@ -49,7 +49,7 @@ func TestOwnDataHidesNoChange(t *testing.T) {
 // Voters see what they give up with COSE-only signatures.
 func TestFactsWarnOfCOSEOnlySignatures(t *testing.T) {
 	got := Facts([]Change{{Table: tables.LedgerSignatures, Key: string(tables.UnitKey()), New: []byte(`{"cose_only":true}`)}}, nil)
-	if len(got) != 1 || got[0].New != "yes" || !strings.HasPrefix(got[0].What, "Ledger signatures: COSE only") || !strings.Contains(got[0].What, "cannot read it") {
+	if len(got) != 1 || got[0].New != "yes" || !strings.HasPrefix(got[0].What, "Ledger signatures: COSE only") || !strings.Contains(got[0].What, "does not show which node signed") {
 		t.Errorf("got %+v", got)
 	}
 }

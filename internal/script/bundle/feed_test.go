@@ -12,8 +12,8 @@ func withOpenAPI(members string) string {
 
 func TestNoFeedIsUnfilteredByMistake(t *testing.T) {
 	for feed, want := range map[string]string{
-		`{"maps":["a"],"event":"g"}`:       `[] ` + withOpenAPI(`"x-synod-feed":{"maps":["a"],"event":"g"}`),
-		`{"event_maps":["a"],"event":"g"}`: `[] ` + withOpenAPI(`"x-synod-feed":{"event_maps":["a"],"event":"g"}`),
+		`{"maps":["a"],"event":"g"}`:       `"x-synod-feed":{"maps":["a"],"event":"g"},"x-synod-needs":["feed-event"]`,
+		`{"event_maps":["a"],"event":"g"}`: `"x-synod-feed":{"event_maps":["a"],"event":"g"},"x-synod-needs":["feed-event"]`,
 		`{"maps":["public:a"]}`:            `[] ` + withOpenAPI(`"x-synod-feed":{"maps":["public:a"]}`),
 		`{"maps":["a"]}`:                   "every row of its private maps",
 		`{"maps":["a"]},"event":"g"`:       "every row of its private maps",

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
+	"reflect"
 	"strings"
 	"testing"
 
@@ -48,7 +49,9 @@ func TestPromisedJobsEndWithTheRightRows(t *testing.T) {
 func TestPromisedCheckContinues(t *testing.T) {
 	eachBuild(t, "0.5.0", func(t *testing.T, s service, read func(string) []byte) {
 		s.load(t, read("check.json"))
-		if strings.HasSuffix(t.Name(), "built_again") { // other code never continues a check, but begins it again
+		released, present := testkit.Must(bundle.Parse(read("bundle.json"))), console(t, string(read("after.js")))
+		hasOtherCode := !reflect.DeepEqual(released.Modules, present.Modules)
+		if hasOtherCode && strings.HasSuffix(t.Name(), "built_again") { // other code never continues a check, but begins it again
 			s.eval(`t.progress()`).ExpectBody(`{"phase":"check","percent":0}`)
 			s.step("table.orders").ExpectBody(hasMore)
 			s.step("table.orders").ExpectBody(hasMore)

@@ -99,7 +99,9 @@ test('the files of a constitution are joined by name, whatever their encoding', 
   expect(await choose('set_constitution', { 'b.js': utf16('// ü\nb'), 'a.js': '\uFEFFa' })).toEqual({
     text: 'a\n// ü\nb',
   })
-  await expect(choose('set_constitution', { 'a.js': Buffer.from('// ü', 'latin1') })).rejects.toThrow(/^a.js: Line 1/)
+  await expect(choose('set_constitution', { 'a.js': Buffer.from('// ü', 'latin1') })).rejects.toThrow(
+    /^a.js: .*not UTF-8/,
+  )
 })
 
 test('numbers and days are checked', () => {

@@ -120,7 +120,9 @@ describe.each(['0.4.0', '0.5.0', '0.6.0'])('the database of %s', version => {
     const next = await replaced((await db.pin('bank'))!, node.key, node.certificate)
     const trustFile = { ...next.trustFile!, seen: JSON.parse(atob(nodes.fork.responses['/node/watch'].body)).root }
     await db.putPin({ ...next, trustFile })
-    await expect(refresh('bank', false)).rejects.toThrow('/node/consistency?from=38&to=62') // the node has no such proof
+    await expect(refresh('bank', false)).rejects.toThrow(
+      `/node/consistency?${version === '0.6.0' ? 'from=37&to=63' : 'from=38&to=62'}`,
+    ) // the node has no such proof
     await db.putPin({ ...next, trustFile, approved: true })
     await refresh('bank', false)
     expect((await db.pin('bank'))!.trustFile).toMatchObject({ key: node.key, seen: { transaction_id: '6.62' } })
@@ -157,7 +159,7 @@ test.each(['0.5.0', '0.6.0'])('the trusted state of %s has the earlier key and t
   await db.putPin({ ...pin, before: [] })
   const seen = await allSeen()
   expect(seen[pin.before![0].key].replaced_by).toBe(pin.key)
-  expect(seen[pin.key].votes).toEqual([{ proposal: '7'.repeat(64), actions: ['remove_user'] }])
+  expect(seen[pin.key].votes).toMatchObject([{ proposal: '7'.repeat(64), actions: ['remove_user'] }])
 })
 
 test.each(['0.5.0', '0.6.0'])('the consent of %s still names the verdict', async version => {

@@ -16,7 +16,7 @@ func TestPlanDoesNoIO(t *testing.T) {
 	// For each import, the names that may be called; nil allows all.
 	calls := map[string][]string{
 		"cmp": nil, "maps": nil, "slices": nil, "strings": nil, "fmt": {"Sprint", "Sprintf"}, "time": {"Duration"},
-		"backoff": {"Pause"}, "driver": {}, "erasure": {}, "expiry": {"NotYet", "Phrase"}, "headroom": {}, "model": {"ReasonNotOpen", "WaitsForOthers"}, "nodewire": {}, "reboot": {}, "release": {}, "tables": {},
+		"backoff": {"Pause"}, "driver": {}, "erasure": {}, "expiry": {"NotYet", "Phrase"}, "headroom": {}, "model": {"ReasonNotOpen", "WaitsForOthers"}, "nodewire": {}, "oldest": {}, "reboot": {}, "release": {}, "tables": {},
 	}
 	names, err := filepath.Glob("*.go")
 	if err != nil {
