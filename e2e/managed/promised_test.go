@@ -5,7 +5,6 @@ package managed
 import (
 	"context"
 	"encoding/json"
-	"fmt"
 	"io/fs"
 	"maps"
 	"net/http"
@@ -16,8 +15,10 @@ import (
 	"testing"
 	"time"
 
+	"synod"
 	"synod/client"
 	"synod/e2e/harness"
+	"synod/internal/base/oldest"
 	"synod/internal/crypto/identity"
 	"synod/internal/lab/promises"
 	"synod/internal/lab/testkit"
@@ -27,7 +28,7 @@ import (
 )
 
 // recordedURL is the address of the network bank in all recorded directories. So their tests cannot run in parallel.
-const recordedURL = "https://127.0.0.1:21020"
+const recordedURL = "https://127.0.0.1:21021"
 
 // recorded is the directory with the files of a release. It has no binaries.
 type recorded string
@@ -160,8 +161,18 @@ func (s presentServer) requireHiddenOperator(r recorded) {
 	operator := testkit.Must(s.dial(r.path("data", "operator", "cert.pem"), r.path("data", "operator", "key.pem")))
 	defer operator.Close()
 	_, err := operator.Get(s.t.Context(), "/app/account/alice", nil)
-	if !strings.Contains(fmt.Sprint(err), "401") {
+	if !synod.HasStatus(err, http.StatusUnauthorized) {
 		s.t.Errorf("the operator calls the application: got %v, want 401", err)
+	}
+}
+
+// standInForBinary is for a release whose nodes a server still starts. Its binary is too large to record, so the
+// present one takes its place. make upgrade runs the real one.
+func standInForBinary(t *testing.T, data string) {
+	t.Helper()
+	binary := testkit.Must(os.ReadFile(harness.Bin("synod-node")))
+	for _, dir := range testkit.Must(filepath.Glob(filepath.Join(data, "releases", "*"))) {
+		testkit.NoError(t, os.WriteFile(filepath.Join(dir, "synod-node"), binary, 0o700)) //nolint:gosec // a binary
 	}
 }
 
@@ -173,7 +184,11 @@ func TestPromisedServer(t *testing.T) {
 		t.Run(version, func(t *testing.T) {
 			r := recordedBy(version)
 			ledgers := testkit.Must(filepath.Glob(r.path("data", "networks", "bank", "nodes", "*", "ledger")))
-			s := startPresentServer(t, r.copyData(t, "."))
+			data := r.copyData(t, ".")
+			if slices.Contains(promises.Since(oldest.Release), version) {
+				standInForBinary(t, data)
+			}
+			s := startPresentServer(t, data)
 			cl := s.requireBank(r, ledgers[0], 12)
 			if cl.URL() != recordedURL {
 				t.Errorf("got the address %s, want %s", cl.URL(), recordedURL)
@@ -196,7 +211,10 @@ func TestPromisedBackup(t *testing.T) {
 			data, backup := r.copyData(t, "backups", "operator"), r.read(t, "backup.txt")
 			s := startPresentServer(t, data)
 			s.synod("backup", "restore", "bank", backup, "--from", "store:default", "--node-count", "1")
-			s.requireBank(r, r.path("data", "backups", backup), 7)
+			// Since 0.3.0, backups share their ledger files.
+			ledgers := testkit.Must(filepath.Glob(r.path("data", "backups", "_shared", "*", "ledger")))
+			ledgers = append(ledgers, r.path("data", "backups", backup))
+			s.requireBank(r, ledgers[0], 7)
 			if hidesOperator(version) {
 				s.requireHiddenOperator(r)
 			}

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
-	"reflect"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -45,12 +45,17 @@ func TestPromisedJobsEndWithTheRightRows(t *testing.T) {
 	})
 }
 
+// notedCode returns the call by which an application's tables learn whether its code has changed.
+func notedCode(b *bundle.Bundle) string {
+	return regexp.MustCompile(`__noteCode\("\w+"\)`).FindString(fmt.Sprint(b.Modules))
+}
+
 // TestPromisedCheckContinues continues a table's job that has checked 100 of 111 rows, and has found a duplicate.
 func TestPromisedCheckContinues(t *testing.T) {
 	eachBuild(t, "0.5.0", func(t *testing.T, s service, read func(string) []byte) {
 		s.load(t, read("check.json"))
 		released, present := testkit.Must(bundle.Parse(read("bundle.json"))), console(t, string(read("after.js")))
-		hasOtherCode := !reflect.DeepEqual(released.Modules, present.Modules)
+		hasOtherCode := notedCode(released) != notedCode(present)
 		if hasOtherCode && strings.HasSuffix(t.Name(), "built_again") { // other code never continues a check, but begins it again
 			s.eval(`t.progress()`).ExpectBody(`{"phase":"check","percent":0}`)
 			s.step("table.orders").ExpectBody(hasMore)

@@ -120,12 +120,11 @@ describe.each(['0.4.0', '0.5.0', '0.6.0'])('the database of %s', version => {
     const next = await replaced((await db.pin('bank'))!, node.key, node.certificate)
     const trustFile = { ...next.trustFile!, seen: JSON.parse(atob(nodes.fork.responses['/node/watch'].body)).root }
     await db.putPin({ ...next, trustFile })
-    await expect(refresh('bank', false)).rejects.toThrow(
-      `/node/consistency?${version === '0.6.0' ? 'from=37&to=63' : 'from=38&to=62'}`,
-    ) // the node has no such proof
+    const [from, to] = version === '0.6.0' ? [37, 63] : [38, 62]
+    await expect(refresh('bank', false)).rejects.toThrow(`/node/consistency?from=${from}&to=${to}`) // no such proof
     await db.putPin({ ...next, trustFile, approved: true })
     await refresh('bank', false)
-    expect((await db.pin('bank'))!.trustFile).toMatchObject({ key: node.key, seen: { transaction_id: '6.62' } })
+    expect((await db.pin('bank'))!.trustFile).toMatchObject({ key: node.key, seen: { transaction_id: `6.${to}` } })
   })
 
   test('the record refuses to sign a fork, also under a new pin', async () => {
