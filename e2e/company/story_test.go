@@ -110,7 +110,7 @@ func (s *story) carolJoins() {
 	accepted := s.carol.run(vote.shows(s.t, "synod network join 'LINK' --as carol --server-ca ca.pem", "LINK", link, "ca.pem", "company-ca.pem"))
 
 	s.carol.send(s.alice, "carol_cert.pem", "carol_enc_pubk.pem")
-	proposed := s.alice.run(vote.shows(s.t, "synod member add carol_cert.pem --encryption-key carol_enc_pubk.pem"))
+	proposed := s.alice.run(vote.shows(s.t, "synod member add carol_cert.pem --encryption-key carol_enc_pubk.pem") + " --yes")
 	read, heard := find(s.t, accepted, checkCode), find(s.t, proposed, checkCode)
 	if read != heard {
 		s.t.Fatalf("Carol reads the check code %q, and Alice sees %q", read, heard)

@@ -21,10 +21,11 @@ export function decode(buffer: ArrayBuffer, named = 'utf-8'): { text: string; en
   if (begins(0xff, 0xfe)) decoder = decoderOf('utf-16le')
   if (begins(0xfe, 0xff)) decoder = decoderOf('utf-16be')
   const encoding = decoder.encoding.replace(/^utf.*/, name => name.toUpperCase())
-  // For UTF-8, the engine is much faster than TextDecoder. Both replace a wrong byte with U+FFFD.
+  // For UTF-8, the engine is much faster than TextDecoder. Both replace a wrong byte with U+FFFD,
+  // but the engine lets half of a surrogate pair through.
   const text = tidied(encoding === 'UTF-8' ? ccf.bufToStr(buffer) : decoder.decode(bytes))
   const unreadable = `a character cannot be read as ${encoding}. ${advice}`
-  refuse(text, /[\0\ufffd]/, unreadable)
+  refuse(text, /[\0\ufffd\ud800-\udfff]/u, unreadable)
   if (encoding.startsWith('UTF')) return { text, encoding }
 
   // A code page can read UTF-8 too, and would store Müller as MÃ¼ller. A file may also have both encodings.
