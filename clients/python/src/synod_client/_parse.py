@@ -48,7 +48,7 @@ def text(data: bytes | str, most: int = SIZE_MAX) -> str:
     """Decodes a file as editors and PowerShell save it."""
     if isinstance(data, str):
         data = data.encode()
-    encoding = "utf-16" if data.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE)) else "utf-8"
+    encoding = "utf-16" if data[:2] in (codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE) else "utf-8"
     try:
         decoded = bounded(data, most).decode(encoding)
     except UnicodeError:
