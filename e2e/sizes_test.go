@@ -99,8 +99,12 @@ func TestEachSizeSurvivesLosingAMinority(t *testing.T) {
 				if status == 0 {
 					t.Errorf("a write without a majority gets no response: %s", body)
 				}
-				if body, status := curl(fmt.Sprintf("%s/app/log/private?id=%d", u, 101)); status != 200 {
+				record := fmt.Sprintf("%s/app/log/private?id=%d", u, 101)
+				if body, status := curl(record); status != 503 {
 					t.Errorf("a read without a majority: %d %s", status, body)
+				}
+				if body, status := curl(record, "-H", "x-synod-consistency: local"); status != 200 {
+					t.Errorf("a local read without a majority: %d %s", status, body)
 				}
 			}
 		})

@@ -192,7 +192,7 @@ func TestShippers(t *testing.T) {
 			t.Cleanup(func() { testkit.NoError(t, syscall.Kill(follower.PID, syscall.SIGCONT)) })
 		}
 		out := l.curl(t, l.URL+"/app/batches", "-d", "[1,2,3]", "-w", "%{http_code}")
-		if !strings.Contains(out, "3 of its 3 entries") || !strings.HasSuffix(out, "504") {
+		if !strings.Contains(out, "Nothing was read or written") || !strings.HasSuffix(out, "503") { // a shipper repeats that
 			t.Error(out)
 		}
 	})

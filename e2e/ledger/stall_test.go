@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"synod/e2e/harness"
 	"synod/internal/lab/testkit"
 	"synod/internal/ledgerapp/wire"
 )
@@ -23,6 +24,7 @@ func TestSDKsWriteOnceWhileTheCommitStalls(t *testing.T) {
 		"JavaScript":     javaScript("stall"),
 		"Java":           java("stall"),
 	}
+	l.write(t, "service_cert.pem", harness.ReadText(t, l.ServiceCert))
 	resume := l.holdFollowers(t)
 	var running sync.WaitGroup
 	for name, p := range programs {

@@ -11,6 +11,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 
 	"synod/client"
@@ -55,15 +56,19 @@ func recoverSeat(t *testing.T, recorded string) {
 	}
 	awaitHost("keepers or members decide")
 
-	approve := func(member string) []string {
-		return []string{"recovery", "approve", "--as", member, "--policy", "trust.json"}
+	// The command of each member waits for the other's vote, share and signature.
+	var members sync.WaitGroup
+	for _, member := range []string{"alice", "bob"} {
+		members.Go(func() {
+			runner := at(member)
+			runner.Timeout = patience
+			out, code := runner.TryCombined(t, synod, "recovery", "approve", "--as", member, "--policy", "trust.json")
+			if code != 0 {
+				t.Errorf("%s has got the exit code %d:\n%s", member, code, out)
+			}
+		})
 	}
-	out, code := at("alice").TryCombined(t, synod, append(approve("alice"), "--no-wait")...)
-	if code != 6 {
-		t.Fatalf("got the exit code %d, want that Alice waits for Bob:\n%s", code, out)
-	}
-	at("bob").Run(t, synod, approve("bob")...)
-	at("alice").Run(t, synod, approve("alice")...)
+	members.Wait()
 	awaitHost("votes in the seat alice")
 
 	// A client has the trust file of the first day.

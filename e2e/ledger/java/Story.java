@@ -33,12 +33,12 @@ record Story(ConfidentialLedgerClient ledger) {
     static final String TEXT = "Grüße 🌍 <&> \"quoted\" \\ \n\0\u2028";
 
     public static void main(String[] args) throws Exception {
-        fetchCertificate(args[1]);
         if (args[0].equals("stall")) {
             Story admin = connect(args[2], new File("admin.token"));
             equal(refused(424, () -> admin.post("once", args[3])), "TransactionOutcomeUnknown");
             return;
         }
+        fetchCertificate(args[1]);
         for (String url : List.of(args).subList(2, args.length)) {
             for (String kind : List.of("pem", "token")) {
                 System.out.println(url + " " + kind);
