@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"synod/e2e/harness"
+	"synod/internal/crypto/identity"
 	"synod/internal/lab/testkit"
 )
 
@@ -42,13 +43,18 @@ func TestSDKs(t *testing.T) {
 		t.Run(name, func(t *testing.T) { l.run(t, p, l.URL, l.Others[0].URL) })
 	}
 
-	// It takes two recoveries for the order of a receipt's endorsements to matter. The second service is on P-384.
+	// It takes two recoveries for the order of a receipt's endorsements to matter. The first service has the curve
+	// of CCF's sandbox, because its options are used. The second keeps it, and the third is on P-256.
 	t.Run("recoveries", func(t *testing.T) {
-		curves := []string{1: "secp384r1", 2: "secp256r1"}
+		flags, curves := []string{1: "", 2: "secp256r1"}, []identity.Curve{identity.Secp384r1, identity.Secp384r1, identity.Secp256r1}
 		for recoveries, sdk := range []string{"stable", "preview", "stable"} {
 			if recoveries > 0 {
 				l.Stop()
-				l.start(t, 1, "--recover", "--ledger-dir", l.Ledger, "--common-dir", l.Dir, "--curve", curves[recoveries])
+				l.start(t, 1, "--recover", "--ledger-dir", l.Ledger, "--common-dir", l.Dir, "--curve", flags[recoveries])
+			}
+			curve := identity.CurveOf([]byte(harness.ReadText(t, l.ServiceCert)))
+			if curve != curves[recoveries] {
+				t.Errorf("after %d recoveries: got a service on %s, want %s", recoveries, curve, curves[recoveries])
 			}
 			l.run(t, python(sdk, "recovered.py"), l.URL, strconv.Itoa(recoveries))
 		}

@@ -16,6 +16,7 @@ import (
 
 	"synod/client"
 	"synod/e2e/harness"
+	"synod/internal/crypto/identity"
 	"synod/internal/lab/promises"
 	"synod/internal/lab/testkit"
 	"synod/internal/lab/testkit/ports"
@@ -76,6 +77,10 @@ func recoverSeat(t *testing.T, recorded string) {
 		client.WithClientCertificateFiles(filepath.Join(dir, "alice_cert.pem"), filepath.Join(dir, "alice_privk.pem")))
 	testkit.NoError(t, err)
 	defer service.Close()
+	curve := identity.CurveOf(service.Client().ServiceCertificate())
+	if curve != identity.Secp384r1 {
+		t.Errorf("the recovered service is on %s, want the curve of the recorded one", curve)
+	}
 	harness.RequireReceipts(t, service.Client(), filepath.Join(recorded, "seat", "nodes", "2", "ledger"))
 	_, err = service.Client().Get(t.Context(), "/app/write?third", nil)
 	testkit.NoError(t, err)
