@@ -68,8 +68,8 @@ func TestInterfacesForwardOrRedirectAsConfigured(t *testing.T) {
 		}
 	}
 
-	// Without a majority every response comes, and soon. A node that led takes writes,
-	// not committed ones, until it notices, and ends the session that writes just then.
+	// Without a majority every response comes, and soon. A node that led orders writes,
+	// whose outcome is unknown, until it notices, and ends the session that writes just then.
 	for _, r := range s.nodes {
 		if r != follower {
 			if err := r.stop(); err != nil {
@@ -81,7 +81,7 @@ func TestInterfacesForwardOrRedirectAsConfigured(t *testing.T) {
 	began := time.Now()
 	for {
 		a := write(follower, "main")
-		responded := a.status == 200 || a.status == 503 || a.status == 504 || strings.Contains(a.body, "SessionConsistencyLost")
+		responded := a.status == 424 || a.status == 503 || a.status == 504 || strings.Contains(a.body, "SessionConsistencyLost")
 		if !responded || time.Since(began) > 20*time.Second {
 			t.Fatalf("a write without a primary: %d %s", a.status, a.body)
 		}
