@@ -328,8 +328,10 @@ func (s scriptFlags) settings(o *sandbox.Options) (err error) {
 		}
 		o.Settings["ledger.read_only_directories"] = []string{dir}
 	}
-	if s.given("curve-id") || o.Recover == nil { // a script gets CCF's default
-		o.Settings["node_certificate.curve_id"], err = s.curve("curve-id")
+	const curveKey = "node_certificate.curve_id"
+	// A script that chooses no curve gets CCF's default, and a recovery keeps the earlier one.
+	if s.given("curve-id") || o.Settings[curveKey] == nil && o.Recover == nil {
+		o.Settings[curveKey], err = s.curve("curve-id")
 	}
 	return errors.Join(err, s.redirections(o.Settings))
 }
