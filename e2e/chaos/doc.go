@@ -22,6 +22,9 @@
 //   - No connection loses sight of its own writes, or of data that it has seen.
 //   - The ledgers of the last nodes are equal. synod and CCF's Python package verify them.
 //
+// A killed process loses no unsynced data. Power cuts are in TestPowerCutUndoesNothingThatCallersWereTold of
+// internal/node.
+//
 // A seed decides which faults there are, and in what order. Their timing is that
 // of real processes and does not repeat.
 //

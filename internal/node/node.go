@@ -44,6 +44,8 @@ type Options struct {
 	KeysOfTest custody.KeysOfTest
 	// LeafLength is only for tests. See indexing.Config.
 	LeafLength synod.SeqNo
+	// LedgerDisk is only for tests. Without it, the ledger is on the machine's file system.
+	LedgerDisk ledger.FS
 }
 
 // Node is one node of a service. It makes the parts and starts their goroutines; each part

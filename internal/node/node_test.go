@@ -30,6 +30,7 @@ import (
 	"synod/internal/node/logfmt"
 	"synod/internal/node/memory"
 	"synod/internal/node/tee"
+	"synod/internal/store/ledger"
 	"synod/receipt"
 )
 
@@ -48,6 +49,7 @@ type service struct {
 	stateLimit int64                     // of nodes that start now, in bytes; 0 leaves it to their machine
 	defaults   []config.Defaults         // of nodes that start now
 	leafLength synod.SeqNo               // of the indexes of nodes that start now; 0 is the product's
+	ledgerDisk ledger.FS                 // of nodes that start now; nil is the machine's
 	members    []*identity.Participant
 	shares     []string // the members' private encryption keys
 	user       *identity.Participant
@@ -269,6 +271,7 @@ func (s *service) nodeOptions(a *app.App, dir string, configuration object, log 
 		budget.State = s.stateLimit
 	}
 	options := node.Options{Config: cfg, App: a, Logger: log, Version: "test", Machine: machine, Memory: budget, LeafLength: s.leafLength}
+	options.LedgerDisk = s.ledgerDisk
 	if s.hasCheapKeys() {
 		options.KeysOfTest = preparedkeys.Of(s.t).Next
 		if !strings.Contains(string(text), `"curve_id"`) {

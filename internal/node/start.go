@@ -1,6 +1,7 @@
 package node
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
@@ -176,7 +177,7 @@ func (n *Node) openLedger() error {
 	}
 	n.ledger, err = ledger.Open(ledger.Config{
 		Dir: dir, ReadOnlyDirs: n.cfg.Ledger.ReadOnlyDirectories, Log: n.log.Logger, After: n.initial.Seqno,
-		Recover: n.cfg.Command.Type == config.CommandRecover, FS: n.disk(),
+		Recover: n.cfg.Command.Type == config.CommandRecover, FS: cmp.Or(n.opts.LedgerDisk, n.disk()),
 	})
 	if errors.Is(err, ledger.ErrInUse) {
 		return &core.Error{Exit: core.ExitValidation, Err: err}

@@ -23,6 +23,8 @@ const (
 	// Kept keeps all changes, because only the process ended. Unsynced changes stay
 	// unsynced.
 	Kept
+	// Lost keeps no unsynced change. It needs no random numbers.
+	Lost
 )
 
 const sector = 512
@@ -46,7 +48,7 @@ func (d *Disk) Reboot(model Model, rng *rand.Rand) *Disk {
 				c.apply(names)
 			}
 		}
-	} else {
+	} else if model != Lost {
 		for _, c := range d.pending[:rng.IntN(len(d.pending)+1)] {
 			c.apply(names)
 		}
@@ -61,6 +63,9 @@ func (d *Disk) Reboot(model Model, rng *rand.Rand) *Disk {
 
 func (n *inode) survives(model Model, rng *rand.Rand) []byte {
 	data := slices.Clone(n.durable)
+	if model == Lost {
+		return data
+	}
 	if model == Unordered {
 		for _, c := range n.pending {
 			data = c.scatter(data, rng)

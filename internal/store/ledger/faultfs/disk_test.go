@@ -14,7 +14,7 @@ import (
 // TestSyncedDataSurvivesACrash: what was synced survives in every model, what was not may be lost
 // in all but one.
 func TestSyncedDataSurvivesACrash(t *testing.T) {
-	for _, model := range []faultfs.Model{faultfs.Ordered, faultfs.Zeroed, faultfs.Unordered, faultfs.Kept} {
+	for _, model := range []faultfs.Model{faultfs.Ordered, faultfs.Zeroed, faultfs.Unordered, faultfs.Kept, faultfs.Lost} {
 		lost := 0
 		for seed := range uint64(50) {
 			d := faultfs.New()
@@ -45,7 +45,7 @@ func TestSyncedDataSurvivesACrash(t *testing.T) {
 				t.Errorf("write after the crash: %v", err)
 			}
 		}
-		if (lost == 0) != (model == faultfs.Kept) {
+		if (lost == 0) != (model == faultfs.Kept) || (lost < 50 && model == faultfs.Lost) {
 			t.Errorf("model %d: %d of 50 lost something", model, lost)
 		}
 	}
