@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"synod/e2e/harness"
+	"synod/internal/crypto/identity"
 )
 
 // TestNewcomerGetsVerifiableReceipts is a newcomer's way: an open service with three members' votes,
@@ -20,6 +21,10 @@ func TestNewcomerGetsVerifiableReceipts(t *testing.T) {
 	s := startSandbox(t)
 	service := filepath.Join(s.Dir, "service_cert.pem")
 
+	curve := identity.CurveOf([]byte(harness.ReadText(t, service)))
+	if curve != identity.Secp256r1 {
+		t.Errorf("got a service on %s, want the default, P-256", curve)
+	}
 	if len(s.Members) != 3 {
 		t.Errorf("%d members, want 3", len(s.Members))
 	}
@@ -38,7 +43,7 @@ func TestNewcomerGetsVerifiableReceipts(t *testing.T) {
 	}
 	transaction := regexp.MustCompile(`(?im)^x-ms-ccf-transaction-id: *(\S+)`)
 	for _, path := range []string{"private", "public"} {
-		headers := curl("-D", "-", "-X", "POST", "-H", "content-type: application/json", "-H", "x-synod-wait: committed",
+		headers := curl("-D", "-", "-X", "POST", "-H", "content-type: application/json",
 			"--data", `{"id": 42, "msg": "hello"}`, s.URL+"/app/log/"+path)
 		m := transaction.FindStringSubmatch(headers)
 		if m == nil {
@@ -54,6 +59,13 @@ func TestNewcomerGetsVerifiableReceipts(t *testing.T) {
 			t.Errorf("got %+v, want a receipt that verifies", says)
 		}
 		flipped(t, file, service)
+
+		cose := filepath.Join(s.Dir, path+".cose")
+		curl("--output", cose, s.URL+"/node/receipt/cose?transaction_id="+m[1])
+		says, ok := verify(t, "cose-receipt", cose, "--service", service)
+		if !ok {
+			t.Errorf("got %+v, want a COSE receipt that verifies", says)
+		}
 	}
 
 	// Kill, not stop: what was committed is on disk.

@@ -156,6 +156,7 @@ func (s *service) start(command string, options map[string]any, snapshot bool) (
 	options["type"], options["service_certificate_file"] = command, filepath.Join(s.dir, "service_cert.pem")
 	cfg := launcher.NewConfig(options)
 	cfg.Set("network.node_to_node_interface.published_address", n.door.address())
+	cfg.Set("node_certificate.curve_id", identity.FoundingCurve) // the replica signs differently on each curve
 	cfg.Set("consensus.election_timeout", fmt.Sprintf("%dms", s.election.Milliseconds()))
 	cfg.Set("ledger", map[string]any{"directory": "ledger", "chunk_size": chunkSize, "fetch_missing_files": true})
 	cfg.Set("snapshots", map[string]any{"directory": "snapshots", "tx_count": snapshotTxCount})

@@ -18,6 +18,7 @@ import (
 
 	"synod/client"
 	"synod/e2e/harness"
+	"synod/internal/crypto/identity"
 	"synod/internal/lab/testkit"
 	"synod/internal/ledgerapp/wire"
 )
@@ -47,7 +48,8 @@ func newLedger(t *testing.T) *ledger {
 	t.Helper()
 	l := &ledger{home: t.TempDir()}
 	l.issueTokens(t)
-	l.start(t, 3, "--members", "1", "--users", "2", "--jwt-issuer", harness.IssuerFile(t))
+	curve := identity.FoundingCurve.Name() // the options of CCF's sandbox would bring P-384
+	l.start(t, 3, "--members", "1", "--users", "2", "--jwt-issuer", harness.IssuerFile(t), "--curve", curve)
 	for i, name := range []string{"admin.pem", "guest.pem"} {
 		cert := harness.ReadText(t, l.Users[i]+"_cert.pem")
 		block, _ := pem.Decode([]byte(cert))
@@ -77,11 +79,11 @@ func (l *ledger) start(t *testing.T, nodes int, flags ...string) {
 // serveIdentity stands in for synod server, because a sandbox has no identity service.
 func (l *ledger) serveIdentity(t *testing.T) {
 	t.Helper()
-	identity := object{"ledgerId": "audit", "ledgerTlsCertificate": harness.ReadText(t, l.ServiceCert)}
+	document := object{"ledgerId": "audit", "ledgerTlsCertificate": harness.ReadText(t, l.ServiceCert)}
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /ledgerIdentity/audit", func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Content-Type", "application/json")
-		_ = json.NewEncoder(w).Encode(identity) // the SDK reports a failure
+		_ = json.NewEncoder(w).Encode(document) // the SDK reports a failure
 	})
 	server := httptest.NewTLSServer(mux)
 	t.Cleanup(server.Close)

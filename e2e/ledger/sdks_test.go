@@ -43,10 +43,10 @@ func TestSDKs(t *testing.T) {
 		t.Run(name, func(t *testing.T) { l.run(t, p, l.URL, l.Others[0].URL) })
 	}
 
-	// It takes two recoveries for the order of a receipt's endorsements to matter. The first service has the curve
-	// of CCF's sandbox, because its options are used. The second keeps it, and the third is on P-256.
+	// It takes two recoveries for the order of a receipt's endorsements to matter. The first service has the default
+	// curve. The second is on P-384, and the third keeps that.
 	t.Run("recoveries", func(t *testing.T) {
-		flags, curves := []string{1: "", 2: "secp256r1"}, []identity.Curve{identity.Secp384r1, identity.Secp384r1, identity.Secp256r1}
+		flags, curves := []string{1: "secp384r1", 2: ""}, []identity.Curve{identity.Secp256r1, identity.Secp384r1, identity.Secp384r1}
 		for recoveries, sdk := range []string{"stable", "preview", "stable"} {
 			if recoveries > 0 {
 				l.Stop()
