@@ -28,6 +28,7 @@ type node struct {
 	messages [][]byte        // successions and hosts' statements
 	offer    *recovery.Offer // only of a candidate, like history
 	history  seats.History
+	seats    []seats.Seat // in its ledger; only of a candidate for which a seat's host has vouched
 
 	trusted bool // the keeper follows this key, or members have signed its succession
 	quorum  bool // it is trusted, and has reached a majority of its nodes
@@ -46,24 +47,53 @@ func (k *Keeper) survey(ctx context.Context, state *monitor.State) ([]string, er
 	ofSeats := append(succession.Without(published, own), local...)
 	defer k.dropStrangers(local, state)
 	if !state.Failing.IsZero() { // in an outage, each round would otherwise wait twice for machines without power
-		return k.ask(ctx, slices.Concat(own, ofSeats), known)
+		return k.askInOutage(ctx, slices.Concat(own, ofSeats), known, state)
 	}
-	serving, ownErr := k.ask(ctx, own, known)
+	serving, ownErr := k.ask(ctx, own, known, state)
 	if ownErr == nil || len(ofSeats) == 0 {
 		return serving, ownErr
 	}
-	serving, err := k.ask(ctx, ofSeats, known)
+	serving, err := k.ask(ctx, ofSeats, known, state)
 	if err != nil {
 		return nil, errors.Join(ownErr, err)
 	}
 	return serving, nil
 }
 
-// dropStrangers forgets the nodes on this machine that nobody has named, such as a sandbox with a seat's port. They must
-// neither get reports, nor make the keeper call its member.
-func (k *Keeper) dropStrangers(local []string, state *monitor.State) {
+// askInOutage also asks where the offered ledgers have the seats. A host may have filled its seat for the first time
+// since the last poll, or at a new address. Keepers that miss its offer would wait for it, or vote for different ones.
+func (k *Keeper) askInOutage(ctx context.Context, urls []string, known *client.State, state *monitor.State) ([]string, error) {
+	serving, err := k.ask(ctx, urls, known, state)
+	later := succession.Without(k.listedURLs(state), urls)
+	if err == nil || len(later) == 0 {
+		return serving, err
+	}
+	defer k.dropStrangers(later, state)
+	serving, laterErr := k.ask(ctx, later, known, state)
+	if laterErr != nil {
+		return nil, errors.Join(err, laterErr)
+	}
+	return serving, nil
+}
+
+// listedURLs takes one address from each node for each seat of the last poll, so that no host can name many.
+func (k *Keeper) listedURLs(state *monitor.State) []string {
+	var listed []seats.Seat
+	for _, n := range k.nodes {
+		for _, polled := range state.Seats() {
+			seat, _ := seats.OfHost(n.seats, polled.HostID)
+			listed = append(listed, seat)
+		}
+	}
+	published, _ := seats.URLs(listed)
+	return published
+}
+
+// dropStrangers forgets the nodes at guessed addresses that nobody has named, such as a sandbox with a seat's port. They
+// must neither get reports, nor make the keeper call its member.
+func (k *Keeper) dropStrangers(guessed []string, state *monitor.State) {
 	k.nodes = slices.DeleteFunc(k.nodes, func(n *node) bool {
-		if n.trusted || !slices.Contains(local, n.client.URL()) || delegation.VouchedAfterAny(n.messages, k.presentHosts(state), n.key) {
+		if n.trusted || !slices.Contains(guessed, n.client.URL()) || delegation.VouchedAfterAny(n.messages, k.presentHosts(state), n.key) {
 			return false
 		}
 		n.client.Close()
@@ -72,7 +102,7 @@ func (k *Keeper) dropStrangers(local []string, state *monitor.State) {
 }
 
 // ask adds the nodes at some addresses to those of the round, and returns where the service has a quorum.
-func (k *Keeper) ask(ctx context.Context, urls []string, known *client.State) ([]string, error) {
+func (k *Keeper) ask(ctx context.Context, urls []string, known *client.State, state *monitor.State) ([]string, error) {
 	ctx, cancel := context.WithTimeout(ctx, k.settings.Timeout)
 	defer cancel()
 	found := make([]*node, len(urls))
@@ -84,6 +114,7 @@ func (k *Keeper) ask(ctx context.Context, urls []string, known *client.State) ([
 			found[i], failures[i] = k.reach(ctx, url)
 			if found[i] != nil {
 				failures[i] = k.identify(ctx, found[i], known)
+				k.readSeats(ctx, found[i], state)
 			}
 		})
 	}
@@ -139,6 +170,14 @@ func (k *Keeper) identify(ctx context.Context, n *node, known *client.State) err
 	_, err := state.NewestRoot(ctx, n.client)
 	n.quorum = err == nil
 	return err
+}
+
+// readSeats asks only the nodes of hosts, who choose the seats' addresses anyway.
+func (k *Keeper) readSeats(ctx context.Context, n *node, state *monitor.State) {
+	if n.trusted || len(state.Seats()) == 0 || !delegation.VouchedAfterAny(n.messages, k.presentHosts(state), n.key) {
+		return
+	}
+	n.seats, _ = seats.ListWith(ctx, n.client, nil) // the next round asks again
 }
 
 func (n *node) readMessages(ctx context.Context) (err error) {
