@@ -38,7 +38,8 @@ func (x *execution) forward(ctx context.Context, e *app.Endpoint) *app.Response 
 	to, ok := s.cfg.Cluster.Primary()
 	if !ok {
 		s.routing.noPrimary.Add(1)
-		return retryLater(synod.Errorf(503, synod.CodeInternalError, "RPC could not be forwarded to unknown primary."))
+		return retryLater(synod.Errorf(503, synod.CodeInternalError,
+			"RPC could not be forwarded to unknown primary. Nothing was executed: the nodes are electing a primary, or most of them are down. Retry the request."))
 	}
 	timeout := s.forwardTimeout(x.session.Interface)
 	if x.mount.governs {
@@ -90,8 +91,8 @@ func (x *execution) forward(ctx context.Context, e *app.Endpoint) *app.Response 
 	return x.adoptResponse(ctx, to, response)
 }
 
-// timeoutResponse returns the response if the result of a forwarded request is unknown. As in
-// CCF, it is plain text, with CCF's words.
+// timeoutResponse returns the response if the result of a forwarded request is unknown. With CCF's timing, and for
+// a client that has chosen its timing, that is CCF's 504 in plain text. Microsoft's SDKs would repeat a write after that.
 func (x *execution) timeoutResponse(ctx context.Context, to synod.NodeID, timeout time.Duration, err error) *app.Response {
 	x.server.routing.unanswered.Add(1)
 	text := fmt.Sprintf("Request was forwarded to node %s, but no response was received after %dms", to, timeout.Milliseconds())
@@ -99,6 +100,13 @@ func (x *execution) timeoutResponse(ctx context.Context, to synod.NodeID, timeou
 		x.server.cfg.Logger.LogAttrs(ctx, slog.LevelInfo, "no response to a forwarded request",
 			slog.String("to", to.String()), slog.String("err", err.Error()))
 		text = fmt.Sprintf("Request was forwarded to node %s, but no response was received: the connection ended", to)
+	}
+	mayWrite := x.req.Method != "GET" && x.req.Method != "HEAD"
+	if mayWrite && x.wait == waitCommitted && !x.isWaitAsked {
+		resp := failure(synod.Errorf(424, synod.CodeTransactionOutcomeUnknown,
+			"%s. It may have been executed: look for its effect before you repeat it.", text))
+		resp.Header.Set(statusHeader, string(synod.TxUnknown))
+		return resp
 	}
 	resp := &app.Response{Status: 504, Body: []byte(text)}
 	resp.Header.Set("content-type", "text/plain")

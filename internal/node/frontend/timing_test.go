@@ -174,3 +174,14 @@ func TestPrimaryOfTheLastReleaseGetsHeadersThatItKnows(t *testing.T) {
 		t.Errorf("its success without a commit became %d %s", resp.Status, resp.Body)
 	}
 }
+
+// Microsoft's SDKs repeat a POST after 504.
+func TestForwardedWriteWithoutAResponseIsNotRepeated(t *testing.T) {
+	withDefaults(t, func(t *testing.T, s *fakeService) {
+		s.nodes["n2"].link = linkLosesResponse
+		for header, status := range map[string]int{"accept: */*": 424, early: 504, "x-synod-wait: committed": 504} {
+			c := s.dial(t, "n2")
+			c.want(c.do("POST /app/put?k=a&v=2", header), status, "no response was received")
+		}
+	})
+}
