@@ -213,8 +213,8 @@ func (w *world) recover(t *testing.T, s *service) {
 	testkit.Retry(t, 2*time.Minute, func() error { return succeeds("identity", "get", "--url", s.url, "--out", s.certificateFile()) })
 	s.identity = identityOf(string(read(s.certificateFile())))
 	s.facts.add(s.recoveredAfter+1, "key", s.fingerprint)
-	w.synod(t, s.asMember("recovery", "open", "--previous-identity", previous)...)
-	w.synod(t, s.asMember("recovery", "share", "submit")...)
+	w.synod(t, s.asMember("recovery", "open", "--previous-identity", previous, "--accept-loss", "100")...)
+	w.synod(t, s.asMember("recovery", "share", "submit", "--accept-loss", "100")...)
 	testkit.Retry(t, 2*time.Minute, func() error { return succeeds("network", "health", s.name) })
 	w.synod(t, s.asMember("trust", "sign", "--previous-identity", previous, "--accept-loss", "100")...)
 }

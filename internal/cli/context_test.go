@@ -100,7 +100,7 @@ func (l *lineage) restoreWithoutContext() {
 	l.lose("backup", "B")
 	delete(l.env, "SYNOD_SERVICE_CERT")
 	step := approve + "--next-identity B/cert.pem --no-wait --context none --policy A.json"
-	step += " --accept-loss " + l.run(command.ExitUnverified, step+" --as m1", `--accept-loss (\d+)`)[1]
+	step += l.run(command.ExitUnverified, step+" --as m1", `(?s)the members have changed.*( --accept-loss \d+ --accept-changes \w+)`)[1]
 	l.run(command.ExitUndecided, step+" --as m1", "has voted")
 	l.run(command.ExitUndecided, step+" --as m0", hasSigned)
 	l.run(0, step+" --as m1", approved)
@@ -178,7 +178,7 @@ func TestStatusPreparesTheRecoveryAfterAReplacement(t *testing.T) {
 	l.run(command.ExitUndecided, step+" --as n0", "has voted")
 	l.env["XDG_STATE_HOME"] = "away"
 	l.run(1, "status --as m0 --service-cert B/cert.pem", "not open")
-	l.run(command.ExitUndecided, step+" --as m0", `(?s)\nsince your last visit on [^\n]*, the members and the users have changed\n[^\n]*remove user[^\n]*\nyou have voted for proposal [^\n]* has passed\n.*has voted`)
+	l.run(command.ExitUndecided, step+" --as m0", `(?s)\nsince your last visit on [^\n]*, the members and the users have changed: [^\n]*\n[^\n]*remove user[^\n]*\nyou have voted for proposal [^\n]* has passed\n.*has voted`)
 	l.env["XDG_STATE_HOME"] = "state"
 	l.run(0, step+" --as m1", "are as you saw them last")
 }

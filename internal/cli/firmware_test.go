@@ -92,7 +92,7 @@ func TestClientsSurviveAnUpdateOfTheFirmware(t *testing.T) {
 		s.stop = s.node(dir, `"type": "Recover", "recover": {"previous_service_identity_file": "A/cert.pem"}`, g.Machine())
 	}
 	recoverOn("R", unread)
-	s.run(command.ExitUnverified, "recovery approve --as m0 --service-cert R/cert.pem --policy trust.json", "other firmware")
+	s.run(command.ExitUnverified, "recovery approve --as m0 --service-cert R/cert.pem --policy trust.json", isBanned)
 	recoverOn("B", updated)
 	const approve = "recovery approve --as m0 --as m1 --service-cert B/cert.pem --policy "
 	s.run(command.ExitUnverified, approve+"pinned.json", "other firmware")

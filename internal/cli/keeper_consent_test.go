@@ -21,7 +21,7 @@ func TestKeeperTakesNoCodeFromOthersRecovery(t *testing.T) {
 	s.reboot("A", "B", 'b')
 	s.run(0, "attest policy "+s.urls[0]+" --out theirs.json", "")
 	theirs := " --policy theirs.json --previous-identity A/cert.pem"
-	theirs += s.run(command.ExitUnverified, "recovery open --as m0 --as m1"+theirs, `(?s)a keeper that does not report.*does not admit.*( --accept-changes \w+)`)[1]
+	theirs += s.run(command.ExitUnverified, "recovery open --as m0 --as m1"+theirs, `(?s)a keeper that does not report.*never allowed.*( --accept-changes \w+)`)[1]
 	s.run(0, "recovery open --as m0 --as m1"+theirs, "")
 	s.run(0, "recovery share submit --as m0"+theirs, "")
 	s.run(0, "recovery share submit --as m1"+theirs, hasSigned)

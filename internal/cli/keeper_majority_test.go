@@ -101,7 +101,11 @@ func TestKeepersFollowEachActionOfAMajority(t *testing.T) {
 	n := string(testkit.Must(new(pemfile.Keyring).Signer("n")).ID())
 	s.decide(s.propose(fmt.Sprintf(`set_member_data {"member_id": %q, "member_data": {"is_operator": true}}`, n)))
 	s.decide(s.propose(fmt.Sprintf(`remove_member {"member_id": %q}`, n)))
-	s.pass("trigger_ledger_chunk") // follows the last rekey
+	s.pass("trigger_ledger_chunk")                // follows the last rekey
+	s.until("^blocked.*--lift other-chips", "k2") // the votes have limited the chips and the flags, and have undone that
+	for _, dir := range []string{"k0", "k1", "k2"} {
+		s.run(0, "keeper accept --lift other-chips --lift smt_enabled:false --dir "+dir, "")
+	}
 	s.until("^ready", "k0", "k1", "k2")
 	if files := testkit.Must(filepath.Glob("k2/votes-*")); len(files) != 1 {
 		t.Errorf("got %v, want one file", files)

@@ -135,7 +135,7 @@ func TestKeeperDemandsEachCondition(t *testing.T) {
 	s.ahead = 4 * time.Hour
 	s.reboot("cut", "short", 'a')
 	s.holdsBack("^blocked.*lacks transaction", "k0")
-	s.run(0, "recovery open --as m1 --as m2 --previous-identity A/cert.pem", "")
+	s.accepting("recovery open --as m1 --as m2 --previous-identity A/cert.pem --accept-loss 100")
 	s.until("^blocked.*lacks transaction", "k0")
 	s.run(0, "recovery status", "shares: 0 of 2")
 
@@ -158,7 +158,8 @@ func TestKeeperOnHardwareCallsItsMemberForAChangeThatItHasMissed(t *testing.T) {
 	s.must(os.RemoveAll("state/synod/anchors"))
 	step := s.run(command.ExitUnverified, "keeper run --once --dir k2 --url "+s.urls[0], `synod (recovery approve .*)`)[1]
 	step = strings.Replace(step, "MEMBER", "m2", 1) + " --policy policy.json --previous-identity A/cert.pem --no-wait"
-	s.run(command.ExitUndecided, step, "(?s)signed ballots show.*has voted")
+	step += s.run(command.ExitUnverified, step, `(?s)the user "\w+" is added.*( --accept-changes \w+)`)[1]
+	s.run(command.ExitUndecided, step, "has voted")
 }
 
 func TestKeeperFollowsAResumeButNoIsolatedNode(t *testing.T) {

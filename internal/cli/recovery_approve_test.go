@@ -187,7 +187,7 @@ func TestApproveNamesAChangeAndStopsAtALoss(t *testing.T) {
 
 	l.reboot("A", "B")
 	line := approve + "--no-wait --as m0 --policy A.json --next-identity B/cert.pem"
-	l.run(command.ExitUndecided, line, `(?s)\nsince your last visit on [^\n]*, the users have changed\n.*has voted`)
+	l.run(command.ExitUndecided, line, `(?s)\nsince your last visit on [^\n]*, the users have changed: the user "\w+" is added\n.*has voted`)
 
 	l.reboot("backup", "C")
 	line = approve + "--as m0 --as m1 --policy A.json --next-identity C/cert.pem"
@@ -195,8 +195,9 @@ func TestApproveNamesAChangeAndStopsAtALoss(t *testing.T) {
 	l.run(command.ExitUnverified, line+" --accept-loss 1", "would be lost")
 	l.run(command.ExitUnverified, line+" --copy", "the users have changed")
 	l.run(command.ExitUnverified, "recovery open --as m0 --policy A.json --service-cert C/cert.pem --copy", "would be lost")
+	l.run(command.ExitUnverified, line+" --accept-loss "+lost, "the users have changed")
 	l.wantNoVotes("C")
-	l.run(0, line+" --accept-loss "+lost, approved)
+	l.confirm(line+" --accept-loss "+lost, "the users have changed", approved)
 	l.follows("A.json")
 }
 

@@ -23,11 +23,46 @@ const (
 	neverAllowed = "have never allowed this machine"
 )
 
+var (
+	faultyCode    = "62" + strings.Repeat("0", 94)
+	approveFaulty = `approve_release --arg release=faulty --arg allow={"snp_measurement":["` + faultyCode + `"]}`
+)
+
+func chip(number int) string { return fmt.Sprintf("%0128x", number) }
+
+// forgetAllChips makes members who have never seen all chips allowed.
+func (s apart) forgetAllChips() {
+	for _, m := range []string{"m0", "m1", "m2"} {
+		for _, name := range []string{"baselines", "anchors", "seen", "visits"} {
+			s.must(os.RemoveAll("home-" + m + "/synod/" + name))
+		}
+	}
+}
+
+// opensAfterAQuestion wants each of some members to be asked once, and the newest recovery to open with m1. It returns the questions.
+func (s apart) opensAfterAQuestion(members ...string) (asked string) {
+	s.t.Helper()
+	for _, m := range members {
+		out, code := s.on(m, approveOnce+"--as "+m)
+		flag := regexp.MustCompile(`--accept-changes \w+`).FindString(out)
+		if code != 3 || flag == "" {
+			s.t.Fatalf("%s was not asked", m)
+		}
+		asked += out
+		s.does(m, approveOnce+"--as "+m+" "+flag)
+	}
+	opened, _ := s.approveBy("", append(members, "m1")...)
+	if !opened {
+		s.t.Fatal("the service is not open after one consent of each member")
+	}
+	return asked
+}
+
 // chips returns the action that allows only the simulated chips with these numbers. The first node has none of them.
 func chips(numbers ...int) string {
 	var ids []string
 	for _, n := range numbers {
-		ids = append(ids, fmt.Sprintf(`"%0128x"`, n))
+		ids = append(ids, strconv.Quote(chip(n)))
 	}
 	return "set_snp_chips --arg chip_ids=[" + strings.Join(ids, ",") + "]"
 }
@@ -82,8 +117,8 @@ func TestBanBindsEachKindOfMember(t *testing.T) {
 	s.stop()
 
 	s.recoverOn("undecided", "cut", s.onChip(2))
-	if s.stops("m0", approveOnce, "to ban the machine or the code") == "" {
-		t.Error("an undecided ban can be honest, but no flag accepts it")
+	if s.stops("m0", approveOnce, "by your vote for proposal") != "" {
+		t.Error("a flag accepts the member's own ban")
 	}
 	s.stop()
 	s.recoverOn("undecided", "open", s.onChip(1))
@@ -100,17 +135,35 @@ func TestBanBindsEachKindOfMember(t *testing.T) {
 	}
 	s.run(0, "recovery status", "votes are missing from m0, m1, m2")
 
-	// Only that machine is left, so two members lift the ban.
+	// Only that machine is left. Votes for it lift no ban.
 	vote := func(who, line string) string {
 		s.env["XDG_STATE_HOME"] = "home-" + who
 		out, _ := s.try(line + " --as " + who)
 		return out
 	}
-	lift := regexp.MustCompile(`proposal ([0-9a-f]{64})`).FindStringSubmatch(vote("m0", "proposal create --vote --action "+chips(1, 2)))[1]
-	s.stops("m1", approveOnce, isBanned)
-	vote("m1", "proposal vote "+lift)
-	s.opensUnasked("m0", "m1")
+	said := vote("m0", "proposal create --vote --action "+chips(1, 2))
+	vote("m1", "proposal vote "+regexp.MustCompile(`proposal ([0-9a-f]{64})`).FindStringSubmatch(said)[1])
+	for _, m := range []string{"m0", "m1"} {
+		s.liftsUntilAsked(m)
+	}
+	s.opensAfterAQuestion("m0", "m1")
 	s.stops("m2", "trust sign --service-cert B/cert.pem", isBanned)
+}
+
+// liftsUntilAsked follows the hints of a member's refusals.
+func (s apart) liftsUntilAsked(who string) {
+	s.t.Helper()
+	for i := range 3 {
+		out, _ := s.on(who, approveOnce+"--as "+who)
+		lift := regexp.MustCompile(`recovery lift \S+`).FindString(out)
+		if lift == "" && i == 0 {
+			s.t.Fatalf("%s knows no ban", who)
+		}
+		if lift == "" {
+			return
+		}
+		s.does(who, lift)
+	}
 }
 
 // The recovery adds its own code to the join policy, which then has the digest that m2 saw last.
@@ -128,9 +181,7 @@ func TestRemovedCodeGetsNoShareOfAnAbsentMember(t *testing.T) {
 func TestNewMachineNeedsAVoteOrItsOwnConsent(t *testing.T) {
 	s := newApart(t)
 	s.pass(chips(1))
-	for _, m := range []string{"m0", "m1", "m2"} { // these members have never seen all chips allowed
-		s.must(os.RemoveAll("home-" + m + "/synod/seen"))
-	}
+	s.forgetAllChips()
 	s.allLook()
 	s.decide("m1", s.propose("m0", chips(1, 2)))
 	s.stop()
@@ -139,24 +190,28 @@ func TestNewMachineNeedsAVoteOrItsOwnConsent(t *testing.T) {
 	s.does("m2", approveOnce+"--as m2 "+flags)
 	s.stop()
 	s.recoverOn("A", "voted", s.onChip(2))
-	s.opensUnasked("m0", "m2")
+	s.does("m1", approveOnce+"--as m1") // the deciding voter has verified the ballots
+	wantText(t, s.opensAfterAQuestion("m0", "m2"), neverAllowed)
 }
+
+const raiseFirmware = `set_snp_minimum_tcb_version_hex --arg cpuid="00a00f11" --arg tcb_version=dc19000000000004`
 
 func TestKeeperKeepsToItsMembersOpenBan(t *testing.T) {
 	s := newApart(t)
 	s.setUpKeepers()
-	s.propose("m0", `set_snp_minimum_tcb_version_hex --arg cpuid="00a00f11" --arg tcb_version=dc19000000000004`)
+	s.propose("m0", raiseFirmware)
 	s.until("^ready", "k0", "k1")
 	s.stop()
 	s.recoverOn("A", "B", s.onChip(2))
-	s.holdsBack("^blocked.*to ban the machine", "k0")
+	s.holdsBack("^blocked.*"+isBanned, "k0")
 	s.stop()
 	s.recoverOn("A", "C", s.withFirmware(snp.TCB{4, 0, 0, 0, 0, 0, 0x19, 0xdc}, 1))
-	s.until("^ready", "k0", "k1", "k2")
+	s.holdsBack("^blocked.*would admit what you know as banned", "k0")
+	s.until("^ready", "k1", "k2")
 }
 
 // Nobody runs synod status after the first look. The node begins from a snapshot that is later than all decisions.
-func TestBallotsSpareMembersTheQuestion(t *testing.T) {
+func TestMemberReadsWhatItHasMissed(t *testing.T) {
 	s := newApart(t)
 	s.allLook()
 	s.run(0, "user keygen --curve secp256r1 --name u", "")
@@ -177,16 +232,19 @@ func TestBallotsSpareMembersTheQuestion(t *testing.T) {
 	s.stop()
 	s.must(os.CopyFS("B/snapshots", os.DirFS("A/snapshots")))
 	s.recoverOn("A", "B", s.onChip(1))
-	said := s.opensUnasked("m0", "m1")
-	if !strings.Contains(said, `"remove user"`) {
-		t.Error("the first voter has not read that its proposal has passed")
-	}
+	s.does("m1", approveOnce+"--as m1") // the deciding voter
+	said := s.opensAfterAQuestion("m0")
+	wantText(t, said, `the user "`+s.idOf("u")+`" is removed`)
 
 	// m2 was away for all of that, and for the recovery.
 	s.decide("m1", s.propose("m0", "set_user --arg cert=@u_cert.pem"))
 	s.stop()
 	s.recoverOn("B", "C", s.onChip(1))
-	s.opensUnasked("m2", "m0")
+	s.does("m1", approveOnce+"--as m1")
+	said = s.opensAfterAQuestion("m2")
+	for _, want := range []string{`the user "` + s.idOf("u") + `" is added`, `the member "` + s.idOf("m3") + `" is added`, "bound_shares"} {
+		wantText(t, said, want)
+	}
 }
 
 // The host keeps the old service running behind a recovery, until its ledger is the longer one.

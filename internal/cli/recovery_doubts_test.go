@@ -33,11 +33,12 @@ func TestBannedMachineGetsNoShare(t *testing.T) {
 	s.setUpKeepers()
 	s.stop()
 	s.recoverOn("A", "B", s.onChip(2))
-	s.holdsBack("^blocked.*does not admit the recovering node", "k0", "k1")
+	s.holdsBack("^blocked.*"+neverAllowed, "k0", "k1")
 
 	// These members have removed their states, and accept the machine.
 	for _, m := range []string{"m0", "m1"} {
 		s.must(os.RemoveAll("home-" + m + "/synod/seen"))
+		s.must(os.RemoveAll("home-" + m + "/synod/baselines"))
 	}
 	for range 3 {
 		for _, m := range []string{"m0", "m1"} {
@@ -61,7 +62,7 @@ func TestAcceptedLossAcceptsNoRemovedCode(t *testing.T) {
 	s.reboot("backup", "shown", 'a')
 	flags := s.stops("m0", approveOnce, "would be lost")
 	s.reboot("backup", "swapped", 'b')
-	s.stops("m0", approveOnce+flags, "does not admit the recovering node")
+	s.stops("m0", approveOnce+flags, neverAllowed)
 	s.reboot("backup", "honest", 'a')
 	opened, _ := s.approveBy(flags, "m0", "m1")
 	if !opened {

@@ -202,7 +202,8 @@ func TestShareFromHardwareNeedsACheckedRecovery(t *testing.T) {
 
 	stop = c.recover("short", "cut", c.machine('a'))
 	lost := refused(checked, `(?s)transactions would be lost.*--accept-loss (\d+)`)[1]
-	c.run(0, "recovery open --accept-loss "+lost+checked, `users +\w+ \(CHANGED since`)
+	changes := c.run(command.ExitUnverified, "recovery open --accept-loss "+lost+checked, `(?s)the user "\w+" is removed.*( --accept-changes \w+)`)[1]
+	c.run(0, "recovery open --accept-loss "+lost+changes+checked, `users +\w+ \(CHANGED since`)
 	stop()
 
 	stop = c.recover("whole", "lost/ledger", c.machine('a'))

@@ -88,14 +88,21 @@ func TestUndoneRemovalsStayInView(t *testing.T) {
 					t.Errorf("want no advice to sign the members, but a word on the old key:\n%s", text)
 				}
 			}
-			s.wantTasks("m0", replace, banAgain, removeUser)
+			others := []string{banAgain, removeUser}
+			if platform != "virtual" { // the approval has repeated the ban
+				others = others[1:]
+			}
+			tasks := func(first string) []string { return append([]string{first}, others...) }
+			s.wantTasks("m0", tasks(replace)...)
 			s.restore("B", "C")
-			commands := s.wantTasks("m1", replace, banAgain, removeUser)
+			commands := s.wantTasks("m1", tasks(replace)...)
 
 			s.does("m1", commands[0])
-			s.wantTasks("m1", "proposal show", banAgain, removeUser)
-			s.does("m0", s.wantTasks("m0", "proposal vote", banAgain, removeUser)[0])
-			s.does("m1", commands[1]+" --as m0")
+			s.wantTasks("m1", tasks("proposal show")...)
+			s.does("m0", s.wantTasks("m0", tasks("proposal vote")...)[0])
+			if platform == "virtual" {
+				s.does("m1", commands[1]+" --as m0")
+			}
 			s.does("m1", "user add user_cert.pem --as m1 --as m0")
 			for _, m := range []string{"m0", "m1"} {
 				if strings.Contains(s.does(m, "status --as "+m), "undone") {

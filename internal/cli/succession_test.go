@@ -98,6 +98,14 @@ func (l *lineage) open(flags, pattern string) {
 	l.run(0, "recovery share submit --as m0", pattern)
 }
 
+// openDespiteLoss is open for a recovery of A that lacks what the members have seen.
+func (l *lineage) openDespiteLoss(pattern string) {
+	l.t.Helper()
+	l.run(command.ExitUnverified, "recovery open --as m0 --as m1 --previous-identity A/cert.pem", "--accept-loss")
+	l.accepting("recovery open --as m0 --as m1 --previous-identity A/cert.pem --accept-loss 1000")
+	wantText(l.t, l.accepting("recovery share submit --as m0 --accept-loss 1000"), pattern)
+}
+
 // follows wants a real client with a trust file to accept the present service.
 func (l *lineage) follows(file string) {
 	l.t.Helper()
@@ -195,15 +203,14 @@ func TestSigningRefusesAForkUnlessTheLossIsAccepted(t *testing.T) {
 	l.lose("A", "fork")
 	l.must(os.RemoveAll("state/synod/anchors")) // the record alone must refuse
 	l.run(command.ExitUnverified, "recovery open --policy A.json --as m0", "you have already seen the later key")
-	l.run(0, "recovery open --previous-identity A/cert.pem --as m0 --as m1", "")
-	l.confirm("recovery share submit --as m0 --policy A.json --previous-identity A/cert.pem --accept-loss 1000", "you have not seen the lost service",
-		"you have not signed the succession")
+	l.confirm("recovery open --previous-identity A/cert.pem --as m0 --as m1 --accept-loss 1000", "you have not seen the lost service", "")
+	l.run(0, "recovery share submit --as m0 --policy A.json --previous-identity A/cert.pem --accept-loss 1000", "you have not signed the succession")
 	l.run(0, "trust sign --as m2 --policy A.json", hasSigned)
 	lost := l.run(command.ExitUnverified, "trust sign --as m1", `(?s)whose succession you have signed.*--accept-loss (\d+)`)[1]
 	l.run(command.ExitUnverified, "trust sign --as m1 --accept-loss 1", "does not extend")
 	l.refuses("A.json", "1 of the 2")
 
-	l.confirm("trust sign --as m1 --accept-loss "+lost, "you have not seen the lost service", hasSigned+` \w+ in trust files\n`)
+	l.run(0, "trust sign --as m1 --accept-loss "+lost, hasSigned+` \w+ in trust files\n`)
 	l.follows("A.json")
 	l.refuses("B.json", "0 of the 2")
 }
@@ -263,7 +270,7 @@ func TestSigningNeedsItsRecordOnDiskFirst(t *testing.T) {
 	l.run(0, "trust sign --as m1", hasSigned)
 	l.follows("A.json")
 	l.lose("A", "fork")
-	l.open("--previous-identity A/cert.pem", "you have not signed")
+	l.openDespiteLoss("you have not signed")
 	l.run(command.ExitUnverified, "trust sign --as m2 --policy A.json", "whose succession you have signed")
 }
 
@@ -311,7 +318,7 @@ func TestSigningNeedsAPlainVoteInFavour(t *testing.T) {
 
 	// A recovery cuts that signature off.
 	l.lose("cut", "B")
-	l.open("--previous-identity A/cert.pem", "you have not signed")
+	l.openDespiteLoss("you have not signed")
 	l.confirm("trust sign --as m1 --as m2 --previous-identity A/cert.pem --accept-loss 100", "the deciding vote may have been cut off", hasSigned)
 	l.run(0, "trust write --policy A.json --out B.json", "n0")
 }

@@ -24,7 +24,6 @@ import (
 	"synod/internal/lab/testkit/tier"
 	"synod/internal/ledgerapp/entries"
 	"synod/internal/node/nodewire"
-	"synod/internal/store/founding"
 	"synod/internal/store/kv"
 	"synod/internal/store/ledger"
 	"synod/internal/store/snapshot"
@@ -214,9 +213,6 @@ func (s pastService) governance(upTo synod.TxID) map[string]any {
 		}
 		said[name] = events
 	}
-	var ballots founding.Ballots
-	testkit.NoError(s.t, json.Unmarshal([]byte(s.settled(fmt.Sprint("/node/ballots?to=", upTo.SeqNo)).body), &ballots))
-	said["ballots"] = ballots
 	var page nodewire.GovernancePage
 	testkit.NoError(s.t, json.Unmarshal([]byte(s.settled("/node/governance").body), &page))
 	for _, tx := range page.Transactions {
@@ -353,11 +349,6 @@ func TestPastOfAnApplicationEndsAtTheHorizon(t *testing.T) {
 			s.app = pastApp()
 			recovered := pastService{s.recover(true)}
 			recovered.governed()
-			var ballots founding.Ballots
-			testkit.NoError(t, json.Unmarshal([]byte(recovered.settled(fmt.Sprint("/node/ballots?to=", young.SeqNo)).body), &ballots))
-			if !reflect.DeepEqual(ballots, before["ballots"]) {
-				t.Errorf("during the recovery, got %d transactions with ballots, want the same as before", len(ballots.Transactions))
-			}
 			recovered.reopen()
 			recovered.allCommitted()
 			check(recovered)

@@ -26,7 +26,6 @@ import (
 	"synod/internal/member/ask"
 	"synod/internal/node"
 	"synod/internal/node/nodewire"
-	"synod/internal/store/founding"
 	"synod/internal/store/kv"
 	"synod/internal/store/ledger"
 	"synod/internal/store/segment"
@@ -349,18 +348,6 @@ func TestFeedOfGovernanceReadsOnlyItsTransactions(t *testing.T) {
 	testkit.NoError(t, os.WriteFile(path, text, 0o600))
 	s = s.recover(true)
 	s.governed()
-	var ballots founding.Ballots
-	last := s.Replica().Committed().SeqNo - 1
-	s.poll("the ballots", func() error {
-		_, err := s.reuse(s.Node, nil).Get(t.Context(), fmt.Sprint("/node/ballots?to=", last), &ballots)
-		return err
-	})
-	proposed := slices.DeleteFunc(ballots.Transactions, func(tx founding.Transaction) bool {
-		return !slices.ContainsFunc(tx.Writes, func(w founding.Write) bool { return w.Map == tables.Proposals })
-	})
-	if ballots.UpTo != last || len(proposed) != len(want) {
-		t.Errorf("during the recovery, got %d proposals up to %d, want %d up to %d", len(proposed), ballots.UpTo, len(want), last)
-	}
 	s.reopen()
 	s.allCommitted()
 	got := proposals(s)

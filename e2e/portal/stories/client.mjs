@@ -24,7 +24,15 @@ export async function call(path, method = 'GET') {
 export async function acceptLoss(...command) {
   const refusal = await synod(...command).then(output => assert.fail(`nothing to accept: ${output}`), e => e.stderr)
   assert.match(refusal, /--accept-loss \d+/)
-  await synod(...command, ...refusal.match(/--accept-loss \d+/)[0].split(' '))
+  return synod(...command, ...refusal.match(/--accept-loss \d+/)[0].split(' '))
+}
+
+// acceptLossAndChanges is for a backup with other tables. The consent to the loss must not accept these.
+export async function acceptLossAndChanges(...command) {
+  const refusal = await acceptLoss(...command).then(output => assert.fail(`no changes to accept: ${output}`), e => e)
+  assert.match(refusal.stderr, /--accept-changes \w+/)
+  const consents = [refusal.cmd.match(/--accept-loss \d+/)[0], refusal.stderr.match(/--accept-changes \w+/)[0]]
+  await synod(...command, ...consents.join(' ').split(' '))
 }
 
 export async function clientAcceptsLoss() {

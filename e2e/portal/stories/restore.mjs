@@ -1,7 +1,7 @@
 // Alice restores a backup from before a vote. That is a real loss: whoever has seen it accepts it once.
 import assert from 'node:assert/strict'
 import { shownProposal } from './agree.mjs'
-import { acceptLoss, call, clientAcceptsLoss } from './client.mjs'
+import { acceptLoss, acceptLossAndChanges, call, clientAcceptsLoss } from './client.mjs'
 import { eventually, file, json, synod } from './machines.mjs'
 import { aside, members } from './people.mjs'
 
@@ -61,7 +61,7 @@ export async function restore() {
   await assert.rejects(write(), /"history"|rollback/)
   await clientAcceptsLoss()
   await write()
-  await acceptLoss('recovery', 'approve', '--as', 'Carol.pem') // the command line has seen the vote too
+  await acceptLossAndChanges('recovery', 'approve', '--as', 'Carol.pem') // the command line has seen the vote too
   await carol.sees('A reboot would need a manual recovery')
   for (const name of ['Alice', 'Bob']) await acceptLoss('keeper', 'accept', '--dir', `${name}/keeper`)
   assert.ok(!(await json('proposal', 'list')).some(p => p.proposalId === lost.proposal))

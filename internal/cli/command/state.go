@@ -9,6 +9,7 @@ import (
 
 	"synod/client"
 	"synod/internal/base/hint"
+	"synod/internal/member/changes"
 	"synod/internal/member/state"
 	"synod/internal/trust/evidence"
 )
@@ -112,7 +113,7 @@ func (n *Conn) saveAnchor(ctx context.Context, cl *client.Client) {
 	if n.conflict != nil {
 		return
 	}
-	err := n.env.State().Refresh(ctx, cl)
+	err := changes.Refresh(ctx, n.env.State(), cl)
 	if err != nil {
 		Warn(n.env, "%s", state.NotSaved(err))
 	}

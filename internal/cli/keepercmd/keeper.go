@@ -40,13 +40,23 @@ that these rules allow.
 
 If members have signed a recovery that has lost transactions, the command lists
 these transactions, and asks you to confirm the loss. In a script, pass their
-number with --accept-loss.`,
+number with --accept-loss.
+
+A keeper remembers each ban of code, firmware or a chip. If members allow such a
+value again, or a ban has failed, end that ban with --lift.`,
 		Example: "  synod keeper accept --dir keeper", Args: command.Args(cobra.NoArgs),
 	}
 	p, o, urls, consent := command.NewPrinter(env, c), dirFlag(env, c), urlsFlag(c), monitorcmd.NewConsent(env, c)
+	lifted := c.Flags().StringArray("lift", nil, "end the ban with this `name`, which the keeper's report has; may be repeated")
 	c.RunE = func(cmd *cobra.Command, _ []string) error {
 		if o.Dir == "" {
 			return needsDir(cmd)
+		}
+		if len(*lifted) > 0 {
+			err := keeper.Lift(cmd.Context(), *o, *lifted)
+			if err != nil {
+				return err
+			}
 		}
 		accepted, err := keeper.Accept(cmd.Context(), *o, *urls, *consent)
 		if monitor.LacksFloor(err) {

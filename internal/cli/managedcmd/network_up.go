@@ -24,6 +24,7 @@ import (
 	"synod/internal/managed/azure"
 	"synod/internal/managed/model"
 	"synod/internal/member/activation"
+	"synod/internal/member/changes"
 	"synod/internal/member/records"
 	"synod/internal/member/state"
 	"synod/internal/store/keyfile"
@@ -302,7 +303,7 @@ func (u *networkUp) open(ctx context.Context, cl *armclient.Client, net *network
 	if err := u.settleChoice(ctx, c, &net.Properties); err != nil {
 		return err
 	}
-	if err := u.env.State().Refresh(ctx, c); err != nil {
+	if err := changes.Refresh(ctx, u.env.State(), c); err != nil {
 		command.Warn(u.env, "%s", state.NotSaved(err))
 	}
 	return nil

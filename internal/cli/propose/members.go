@@ -16,8 +16,10 @@ import (
 	"synod/internal/base/sha256hex"
 	"synod/internal/base/textfile"
 	"synod/internal/cli/command"
+	"synod/internal/consortium/recovery"
 	"synod/internal/consortium/signing"
 	"synod/internal/consortium/tally"
+	"synod/internal/consortium/todo"
 	"synod/internal/member/changes"
 	"synod/internal/member/records"
 	"synod/internal/trust/succession"
@@ -124,6 +126,11 @@ func (v *Votes) Cast(ctx context.Context, m *client.Member, id, ballot string) (
 	err = v.conn.Env().State().SaveVote(ctx, v.client, id, v.favoured)
 	if err != nil {
 		v.warn(voteNotSaved, err)
+	}
+	bans := v.conn.Env().State().Readmitted(v.client, v.favoured)
+	if len(bans) > 0 {
+		v.warn("this proposal admits what you know as banned: %s. Your vote does not end that ban for recoveries. To end it, run: synod %s",
+			recovery.List(bans), todo.LiftCommand(recovery.Names(bans)))
 	}
 	changes.BeginVisits(ctx, v.conn.Env().State(), v.client, id)
 	p, err := m.Vote(ctx, id, ballot)

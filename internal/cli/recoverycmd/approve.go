@@ -38,10 +38,10 @@ state, or the member of --host. If no such host signs, get the new certificate o
 its fingerprint from the operator, and pass --next-identity or --fingerprint.
 
 The command lists what has changed since your last visit. On hardware, it warns of
-a change that no signed ballots explain, and of a machine that was never allowed.
-It sends nothing until you confirm each warning, by an answer or with the flag
-that it prints. Lost transactions always need --accept-loss. No flag accepts a
-banned machine.
+each change, and of a machine that you have never allowed. It sends nothing until
+you confirm each warning, by an answer or with the flag that it prints. Lost
+transactions always need --accept-loss. No flag accepts a banned machine. If the
+recovered service would admit one, the command first proposes to repeat the ban.
 
 With seats, the command waits until more than half of the seats have offered their
 ledgers, and refuses the recovery if another seat's ledger is longer.

@@ -2,11 +2,9 @@ package recoverycmd
 
 import (
 	"path/filepath"
-	"slices"
 
 	"synod/internal/cli/command"
 	"synod/internal/consortium/recovery"
-	"synod/internal/crypto/attest"
 	"synod/internal/member/state"
 )
 
@@ -51,9 +49,10 @@ func takeNewer(own, keeper *recovery.Seen) {
 	if own.Anchor == nil || keeper.Anchor.Committed.SeqNo > own.Anchor.Committed.SeqNo {
 		own.Anchor, own.At = keeper.Anchor, keeper.At
 	}
-	if keeper.JoinPolicy != nil && (own.JoinPolicy == nil || keeper.Committed.SeqNo >= own.Committed.SeqNo) {
-		own.FormerPolicies = slices.Concat(own.FormerPolicies, keeper.FormerPolicies, []*attest.Policy{own.JoinPolicy})
-		own.JoinPolicy, own.JoinPolicyOutdated = keeper.JoinPolicy, keeper.JoinPolicyOutdated
+	if keeper.Baseline.IsKnown() && keeper.Committed.SeqNo >= own.Committed.SeqNo { // the keeper has verified the ballots
+		own.Baseline.Accept(keeper.Baseline.Rules, keeper.Baseline.Allowed)
+		own.JoinPolicyOutdated = keeper.JoinPolicyOutdated
 	}
+	own.Baseline.AddBans(keeper.Baseline)
 	own.Anchor.Hardware = hardware
 }

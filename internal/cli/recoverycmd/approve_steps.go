@@ -17,6 +17,7 @@ import (
 	"synod/internal/cli/propose"
 	"synod/internal/consortium/recovery"
 	"synod/internal/member/candidate"
+	"synod/internal/member/changes"
 	"synod/internal/member/records"
 	"synod/internal/member/state"
 	"synod/internal/trust/succession"
@@ -236,7 +237,7 @@ func (a *approveCommand) withdrawLeftovers(ctx context.Context) {
 
 // saveIdentity lets the member's next commands work with the new key.
 func (a *approveCommand) saveIdentity(ctx context.Context) error {
-	err := a.env.State().Refresh(ctx, a.client)
+	err := changes.Refresh(ctx, a.env.State(), a.client)
 	if err != nil {
 		command.Warn(a.env, "%s", state.NotSaved(err))
 	}

@@ -35,8 +35,8 @@ func TestPersonAnswersAQuestionAndPastesNothing(t *testing.T) {
 func TestNoAnswerAcceptsALoss(t *testing.T) {
 	l := newLaptop(t, storyNamed("removed code, cut (hardware)"))
 	l.typed = "y\n"
-	l.check(t, "loss machine", "4", "approve", "--no-wait")
-	l.check(t, "machine", "-", "approve", "--no-wait", "--accept-loss", "4")
+	l.check(t, "loss machine join_policy", "4", "approve", "--no-wait")
+	l.check(t, "machine join_policy", "-", "approve", "--no-wait", "--accept-loss", "4")
 }
 
 func TestHonestUseOfVirtualNodesGivesNoWarning(t *testing.T) {

@@ -1,6 +1,7 @@
 package recoverycmd
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -25,11 +26,10 @@ import (
 // checkHelp is the part of the help that all commands with a recoveryCheck have.
 const checkHelp = `
 
-With --policy, the command first checks the founding statement of the recovery:
-the node's evidence satisfies the policy, the ledger is signed with the key of
---previous-identity, and the ledger contains the last transaction that your
-commands have seen. A service on hardware needs this check. Exit code 3: the
-check failed. With a trust file as --policy, you need no --previous-identity.`
+The command first checks the recovery as synod recovery approve does, and stops
+at the same warnings, with exit code 3. A node of CCF shows nothing to check, so
+it needs your confirmation too. On hardware, the node's evidence must satisfy
+--policy. With a trust file as --policy, you need no --previous-identity.`
 
 // recoveryCheck has the flags with which a member checks a recovery.
 type recoveryCheck struct {
@@ -39,9 +39,10 @@ type recoveryCheck struct {
 	acceptLoss                   uint64
 	isCopy                       bool
 
-	policy *evidence.Policy  // see readPolicy
-	found  *trusted.Identity // see findPrevious
-	warned []string          // see warnOf
+	policy  *evidence.Policy  // see readPolicy
+	found   *trusted.Identity // see findPrevious
+	wasCopy bool              // the member has passed --copy in an earlier step
+	warned  []string          // see warnOf
 }
 
 func (r *recoveryCheck) addFlags(env *command.Env, c *cobra.Command) {
@@ -78,11 +79,12 @@ func (r *recoveryCheck) checksCode() bool {
 }
 
 func (r *recoveryCheck) consent() recovery.Consent {
-	return recovery.Consent{Loss: r.acceptLoss, Verdict: r.acceptChanges, Copy: r.isCopy}
+	return recovery.Consent{Loss: r.acceptLoss, Verdict: r.acceptChanges, Copy: r.isCopy || r.wasCopy}
 }
 
 // review has an offer reviewed for a single step, in which the member names the keys of both services.
 func (r *recoveryCheck) review(ctx context.Context, cl *client.Client, offer *recovery.Offer, previous string, members []synod.MemberID) (*recovery.Verdict, error) {
+	r.wasCopy = r.env.State().IsCopy(offer.Key)
 	facts := signing.Facts{
 		Known: recovery.Known{Key: previous, Named: true, Members: members}, State: r.state(r.seen),
 		File: r.policy, Options: evidence.Options{Policy: r.policy, Roots: r.env.Roots},
@@ -128,16 +130,9 @@ func (r *recoveryCheck) verify(ctx context.Context, cmd *cobra.Command, cl *clie
 	if err != nil {
 		return nil, err
 	}
-	if verdict.Refusal != nil {
-		return nil, r.advised(verdict.Refusal, verdict, offer.Key == previous)
-	}
-	err = r.askAbout(cmd, verdict)
+	approval, err := r.accept(cmd, verdict, offer.Key == previous)
 	if err != nil {
-		return nil, r.advised(err, verdict, false)
-	}
-	approval, err := verdict.Accept(r.consent())
-	if err != nil {
-		return nil, r.advised(err, verdict, false)
+		return nil, err
 	}
 	r.show(verdict)
 	if !verdict.Recovery.Hardware {
@@ -159,7 +154,7 @@ func (r *recoveryCheck) advised(err error, verdict *recovery.Verdict, sameKey bo
 		return err
 	case sameKey:
 		advice = "both certificates have the same key: --previous-identity needs that of the lost service. Send this node no share until the check passes"
-	case refusal.Reason == signing.ReasonChanged, refusal.Reason == signing.ReasonBanned:
+	case refusal.Reason == signing.ReasonChanged, refusal.Reason == signing.ReasonBanned, refusal.Reason == signing.ReasonReadmits:
 		return withRemedy(refusal)
 	case refusal.Reason == signing.ReasonCopy:
 		advice = "to approve a copy, pass --copy. If this service is to replace the original, pass --copy now, and --replace-original to synod trust sign"
@@ -173,7 +168,7 @@ func (r *recoveryCheck) advised(err error, verdict *recovery.Verdict, sameKey bo
 }
 
 func (r *recoveryCheck) saveApproval(ctx context.Context, v *recovery.Verdict, approval *recovery.Approval, members ...synod.MemberID) {
-	err := r.env.State().SaveApproval(ctx, v, approval.Accepted, members...)
+	err := r.env.State().SaveApproval(ctx, v, approval, members...)
 	if err != nil {
 		command.Warn(r.env, "%s", state.NotSaved(err))
 	}
@@ -182,54 +177,56 @@ func (r *recoveryCheck) saveApproval(ctx context.Context, v *recovery.Verdict, a
 // unchecked is for a member who names no code, and goes on as with CCF. The founding statement is then the
 // node's word, but it still shows an operator's mistake.
 func (r *recoveryCheck) unchecked(ctx context.Context, cmd *cobra.Command, cl *client.Client, members []synod.MemberID) error {
-	if r.policy == nil && (r.anchor != "" || r.acceptLoss > 0) {
-		return command.Usagef(cmd, "--anchor and --accept-loss need --policy")
-	}
 	err := r.refuseLostHardware()
 	if err != nil {
 		return err
 	}
-	if r.policy == nil {
-		r.warnWithoutPolicy(ctx, cl, members)
-		return nil
+	why := "without --policy,"
+	if r.policy != nil {
+		why = "the trust file lists no allowed code, so"
 	}
-	command.Warn(r.env, "the trust file lists no allowed code, so nothing proves which code recovers the service: its operator can read the shares that it gets")
+	command.Warn(r.env, "%s nothing proves which code recovers the service: its operator can read the shares that it gets", why)
 	previous, err := r.previousKey()
 	if err != nil {
 		return err
 	}
 	offer, err := records.Offer(ctx, cl, string(cl.ServiceCertificate()))
+	switch {
+	case err != nil:
+		return err
+	case offer.IsOpen && r.policy == nil: // it takes no vote and no share, and a member may fetch its share at any time
+		return nil
+	case offer.Ledger() == nil:
+		return withRemedy(r.askAbout(cmd, recovery.Unreviewed(offer)))
+	}
+	verdict, err := r.review(ctx, cl, offer, cmp.Or(previous, offer.Ledger().ServiceKey), members)
 	if err != nil {
 		return err
 	}
-	verdict, err := r.review(ctx, cl, offer, previous, members)
+	approval, err := r.accept(cmd, verdict, offer.Key == previous)
 	if err != nil {
 		return err
-	}
-	if verdict.Recovery == nil {
-		return r.advised(verdict.Refusal, verdict, offer.Key == previous)
-	}
-	err = r.askAbout(cmd, verdict)
-	if err != nil {
-		return r.advised(err, verdict, false)
 	}
 	command.Warn(r.env, "the following is reported by the node, and not verified:")
 	r.showLedger(verdict)
+	r.saveApproval(ctx, verdict, approval, members...)
 	return nil
 }
 
-// warnWithoutPolicy stops nothing. If the node fails, the command's own request reports that.
-func (r *recoveryCheck) warnWithoutPolicy(ctx context.Context, cl *client.Client, members []synod.MemberID) {
-	command.Warn(r.env, "without --policy, nothing proves which code recovers the service: its operator can read the shares that it gets")
-	offer, err := records.Offer(ctx, cl, string(cl.ServiceCertificate()))
-	if err != nil || offer.Ledger() == nil {
-		return
+// accept applies the member's consent in a single step.
+func (r *recoveryCheck) accept(cmd *cobra.Command, verdict *recovery.Verdict, sameKey bool) (*recovery.Approval, error) {
+	if verdict.Refusal != nil {
+		return nil, r.advised(verdict.Refusal, verdict, sameKey)
 	}
-	verdict, err := r.review(ctx, cl, offer, offer.Ledger().ServiceKey, members)
-	if err == nil {
-		r.tell(verdict.Notices)
-		r.warnOf(verdict.Doubts)
+	err := r.askAbout(cmd, verdict)
+	if err != nil {
+		return nil, r.advised(err, verdict, false)
 	}
+	approval, err := verdict.Accept(r.consent())
+	if err != nil {
+		return nil, r.advised(err, verdict, false)
+	}
+	return approval, nil
 }
 
 // refuseLostHardware is for a member who names no code. The share's mark is not enough: the node

@@ -16,9 +16,6 @@ const virtualNode = "the node is virtual, so its founding statement proves nothi
 // show prints an accepted verdict, and warns of what it does not prove.
 func (r *recoveryCheck) show(v *recovery.Verdict) {
 	r.showLedger(v)
-	if v.MachineUnchecked {
-		command.Warn(r.env, "this machine has not saved the lost service's join policy, so only your policy file says which firmware and chips may get your share")
-	}
 	if v.Recovery.Hardware && !v.Recovery.Ceiling {
 		command.Warn(r.env, "the node has attestation.allow_virtual_nodes, so members can give the new keys to a virtual node")
 	}
@@ -35,11 +32,6 @@ func (r *recoveryCheck) showLedger(v *recovery.Verdict) {
 	}
 	r.say("%s", line)
 	r.tell(v.Notices)
-	for _, d := range v.Doubts {
-		if d.Kind == recovery.Tables && v.Lost > 0 { // an accepted loss answers it unread
-			r.say("%s", d.Text)
-		}
-	}
 }
 
 func (r *recoveryCheck) say(format string, a ...any) {

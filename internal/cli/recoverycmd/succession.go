@@ -224,8 +224,9 @@ func withRemedy(err error) error {
 	case signing.ReasonChanged:
 		return hint.Add(command.Unverified(err), consentAdvice(refusal))
 	case signing.ReasonBanned:
-		return hint.Add(command.Unverified(err), "send this node no share, and have the operator recover on an allowed machine. No flag accepts a ban. "+
-			"If members want to lift the ban, each of them votes for that in the recovering service, with synod proposal create --vote --service-cert NEW_CERTIFICATE")
+		return hint.Add(command.Unverified(err), "send this node no share, and have the operator recover on an allowed machine. No flag accepts a ban. "+liftAdvice(refusal))
+	case signing.ReasonReadmits:
+		return hint.Add(command.Unverified(err), "members must first repeat the ban in the recovering service: synod recovery approve proposes that. "+liftAdvice(refusal))
 	case signing.ReasonCopy:
 		return hint.Add(command.Unverified(err), "to approve a copy, pass --copy. If this service is to replace the original, have the original stopped, and pass --replace-original")
 	case signing.ReasonRecovery, signing.ReasonUnproven:

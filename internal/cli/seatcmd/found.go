@@ -16,6 +16,7 @@ import (
 	"synod/internal/cli/command"
 	"synod/internal/cli/propose"
 	"synod/internal/consortium/charter"
+	"synod/internal/member/changes"
 	"synod/internal/member/state"
 	"synod/internal/seat/founder"
 	"synod/internal/seat/parties"
@@ -109,7 +110,7 @@ func (s *founding) run(ctx context.Context) (key string, err error) {
 	}
 	defer cl.Close()
 	s.reached = cl.URL()
-	err = s.env.State().Refresh(ctx, cl)
+	err = changes.Refresh(ctx, s.env.State(), cl)
 	if err != nil {
 		command.Warn(s.env, "%s", state.NotSaved(err))
 	}

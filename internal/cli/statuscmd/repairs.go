@@ -4,6 +4,8 @@ import (
 	"context"
 	"slices"
 
+	"synod/client"
+	"synod/internal/consortium/recovery"
 	"synod/internal/consortium/todo"
 	"synod/internal/store/tables"
 )
@@ -18,6 +20,28 @@ func (s *survey) readUndone(ctx context.Context) (err error) {
 		s.warn("%s", r)
 	}
 	return err
+}
+
+// readBans finds the member's bans that have failed, or that the service has undone. A recovery would wait for them.
+func (s *survey) readBans() error {
+	key, err := client.ServiceIDOf(s.client.ServiceCertificate())
+	if err != nil {
+		return err
+	}
+	seen, err := s.env.State().Seen(key)
+	if err != nil || seen.Latest == nil {
+		return err
+	}
+	bans := seen.Baseline.Contradicted(seen.Latest.Open)
+	if len(bans) > 0 {
+		warning := "the join policy admits what you know as banned: " + recovery.List(bans)
+		s.warn("%s", warning)
+		s.remedies = append(s.remedies, todo.Remedy{
+			Warning: warning, Command: todo.LiftCommand(recovery.Names(bans)),
+			Then: "You send no recovery share until members repeat the ban. Only if they have told you that they allow this, lift the ban",
+		})
+	}
+	return nil
 }
 
 // offer says that a proposal with one of some actions would end a warning.

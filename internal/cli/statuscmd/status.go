@@ -180,6 +180,7 @@ func (s *survey) askService(parent context.Context) error {
 	last, stopLast := command.WithTimeout(parent, s.conn.Timeout/10)
 	defer stopLast()
 	s.note(aboutUndone, s.readUndone(last))
+	s.note("bans", s.readBans())
 	return err
 }
 

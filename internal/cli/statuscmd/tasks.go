@@ -113,7 +113,7 @@ func (s *survey) commandOf(t todo.Task, who person) string {
 	if t.URL != "" && s.env.Context() != nil { // a context applies to another address only if it is named
 		given["context"] = s.env.Context().Name
 	}
-	if t.Command != todo.CompareOffers && !strings.HasPrefix(t.Command, todo.ShowProposal) {
+	if t.TakesKey() {
 		words = append(words, "--as", hint.Quote(who.Name))
 	}
 	for _, flag := range serviceFlags {

@@ -32,7 +32,7 @@ type names func(args object, c change) bool
 var shipped = map[string]map[string]names{
 	"set_constitution": {tables.Constitution: valueIs("constitution")},
 
-	"set_member":      {tables.MemberCerts: namesMember, tables.MemberEncryptionKeys: namesMember, tables.Members: namesMember, addedMembers: namesCertificate},
+	"set_member":      {tables.MemberCerts: namesMember, tables.MemberEncryptionKeys: namesMember, tables.Members: namesMember},
 	"remove_member":   {tables.MemberCerts: deletes("member_id"), tables.MemberEncryptionKeys: deletes("member_id"), tables.Members: deletes("member_id")},
 	"set_member_data": {tables.Members: namesMemberData},
 
@@ -51,7 +51,7 @@ var shipped = map[string]map[string]names{
 
 	"add_snp_uvm_endorsement":         {tables.SNPUVMEndorsements: namesEndorsement},
 	"remove_snp_uvm_endorsement":      {tables.SNPUVMEndorsements: addsNoFeed},
-	"withdraw_release":                {tables.SNPUVMEndorsements: addsNoFeed, releases: deletes("release")},
+	"withdraw_release":                {tables.SNPUVMEndorsements: addsNoFeed},
 	"set_snp_minimum_tcb_version":     {tables.SNPTCBVersions: namesTCB},
 	"set_snp_minimum_tcb_version_hex": {tables.SNPTCBVersions: namesTCB},
 	"remove_snp_minimum_tcb_version":  {tables.SNPTCBVersions: deletes("cpuid")},
@@ -72,26 +72,12 @@ var shipped = map[string]map[string]names{
 	"remove_azure_cvm_host_data":   {tables.AzureCVMHostData: isDeletion},
 	"remove_azure_cvm_measurement": {tables.AzureCVMMeasurements: isDeletion},
 
-	// Keepers follow none of these tables but the seats; see settings.go.
-	"set_user":              {tables.UserCerts: namesUser, tables.Users: namesUser},
-	"remove_user":           {tables.UserCerts: deletes("user_id"), tables.Users: deletes("user_id")},
-	"set_user_data":         {tables.Users: func(args object, c change) bool { return args["user_id"] == string(c.Key) && isUserData(args, c) }},
-	"set_ca_cert_bundle":    {tables.CACertBundles: rowIs("name", "cert_bundle")},
-	"remove_ca_cert_bundle": {tables.CACertBundles: deletes("name")},
-	"set_jwt_issuer":        {tables.JWTIssuers: namesIssuer},
-	"remove_jwt_issuer":     {tables.JWTIssuers: deletes("issuer")},
+	"set_seat": {tables.Seats: namesSeat},
 
-	"set_recovery_threshold":    {tables.ServiceConfiguration: configures("recovery_threshold")},
-	"set_service_configuration": {tables.ServiceConfiguration: configures("recovery_threshold", "recent_cose_proposals_window_size", "reconfiguration_type")},
-	"set_sealed_resume":         {tables.SealedResume: switches("allowed")},
-	"set_ledger_signatures":     {tables.LedgerSignatures: switches("cose_only")},
-	"set_bound_shares":          {tables.BoundShares: switches("bound")},
-	"set_retention":             {tables.Retention: namesRetention},
-	"set_seat":                  {tables.Seats: namesSeat},
-	"remove_seat":               {tables.Seats: deletes("seat")},
-	"approve_release":           {releases: namesRelease},
-
-	// The rest writes no rule, or none that this package can tell from the arguments.
+	// The rest writes no table that a Judge reads, or none that this package can tell from the arguments.
+	"set_user": nil, "remove_user": nil, "set_user_data": nil, "set_ca_cert_bundle": nil, "remove_ca_cert_bundle": nil, "set_jwt_issuer": nil, "remove_jwt_issuer": nil,
+	"set_recovery_threshold": nil, "set_service_configuration": nil, "set_sealed_resume": nil, "set_ledger_signatures": nil, "set_bound_shares": nil,
+	"set_retention": nil, "remove_seat": nil, "approve_release": nil,
 	"add_node_code": nil, "remove_node_code": nil, "transition_service_to_open": nil, "assert_service_identity": nil, "set_service_certificate_validity": nil,
 	"trigger_ledger_rekey": nil, "trigger_recovery_shares_refresh": nil, "trigger_ledger_chunk": nil, "trigger_snapshot": nil, "trigger_acme_refresh": nil,
 	"refresh_js_app_bytecode_cache": nil, "set_role_definition": nil, "set_jwt_public_signing_keys": nil,
@@ -99,10 +85,13 @@ var shipped = map[string]map[string]names{
 	"install_sample_application": nil, "vacate_seat": nil, "fill_seat": nil, "set_ledger_type": nil, "set_ledger_user": nil, "set_ledger_token_issuer": nil,
 }
 
-func (a Action) isCustom() bool {
-	_, known := shipped[a.Name]
+// IsCustom reports whether an action is a service's own, so that nothing here knows what it does.
+func IsCustom(name string) bool {
+	_, known := shipped[name]
 	return !known
 }
+
+func (a Action) isCustom() bool { return IsCustom(a.Name) }
 
 // ActionsOf returns the actions of a proposal, each followed by those that it runs. It needs the rows
 // of the settings to find the parts of withdraw_release, and they may be nil.
@@ -192,6 +181,10 @@ func namesMember(args object, c change) bool {
 	others := maps.Clone(info)
 	maps.DeleteFunc(others, func(name string, _ any) bool { return plainName.MatchString(name) })
 	return len(others) == 0 && same(info["recovery_role"], args["recovery_role"]) && isSameData(info, args)
+}
+
+func namesSeat(args object, c change) bool {
+	return args["seat"] == string(c.Key) && same(object{"host_id": args["host_id"]}, parse(c.Value))
 }
 
 func namesMemberData(args object, c change) bool {

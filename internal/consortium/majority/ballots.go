@@ -79,7 +79,8 @@ func (j *Judge) noteRequest(seqno synod.SeqNo, tx *proposals.Transaction) {
 func (j *Judge) verify(request proposals.Request, signed []byte) *cose.Message {
 	cert := j.certificateOf(request.Member)
 	header := request.Header
-	if cert == nil || !strings.EqualFold(header.KID, string(request.Member)) || (header.HasService && !slices.Contains(j.Keys, header.Service)) {
+	mustName := header.HasService || (j.Hardware && header.MsgType == cose.MsgBallot)
+	if cert == nil || !strings.EqualFold(header.KID, string(request.Member)) || (mustName && !slices.Contains(j.Keys, header.Service)) {
 		return nil
 	}
 	key, canSign := cert.PublicKey.(*ecdsa.PublicKey)
@@ -106,8 +107,8 @@ func (j *Judge) certificateOf(member synod.MemberID) *x509.Certificate {
 func (p *Proposal) noteBallot(member synod.MemberID, payload []byte, isOwn bool) {
 	script, _ := reason.ScriptOf(payload)
 	side, only := tally.SideOf(script)
-	if side == tally.Against && !slices.Contains(p.no, member) {
-		p.no = append(p.no, member)
+	if side == tally.Against && !slices.Contains(p.No, member) {
+		p.No = append(p.No, member)
 	}
 	if only != "" && p.Text != nil && only != sha256hex.Sum(p.Text) {
 		side = tally.Against
@@ -163,21 +164,6 @@ func (j *Judge) readLate(id string, seqno synod.SeqNo, writes []Write) error {
 		j.open(id, open[id])
 	}
 	return err
-}
-
-// count returns how many of some members can vote, and the number of all who can.
-func (s *State) count(some []synod.MemberID) (counted, voters int) {
-	for id := range s.Rows[tables.Members] {
-		info, _, err := tables.GetJSON[tables.MemberInfo](s.Rows, tables.Members, []byte(id))
-		if err != nil || info.Status != tables.MemberActive || tables.IsOperator(info.MemberData) {
-			continue
-		}
-		voters++
-		if slices.Contains(some, synod.MemberID(id)) {
-			counted++
-		}
-	}
-	return counted, voters
 }
 
 // isBound reports whether an ID is that of a proposal's signature, at a root of this history.

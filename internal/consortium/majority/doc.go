@@ -1,7 +1,7 @@
 // Package majority decides whether signed votes explain the changes of a service's rules: its constitution,
 // members, join policy and application. A majority can read everything anyway, so a member only has to guard
-// against a service that invents, replays or exchanges a vote. A keeper asks a Judge at each poll. The review of a
-// recovery calls Explain, which also judges the users and the settings.
+// against a service that invents, replays or exchanges a vote. A keeper asks a Judge at each poll, and a
+// member's command after a change. Both ask only an open service, never a recovering node.
 //
 // Invariants:
 //
@@ -10,6 +10,6 @@
 //   - Nothing is run again. Each changed row must be named by an action of the signed text.
 //   - The rows are bound to the anchor by their digests. A service can still hide a vote, but can add nothing.
 //
-// The package does no I/O, and starts no goroutine. Reading order: state.go, judge.go, ballots.go, actions.go,
-// releases.go, settings.go; explain.go and effects.go for recoveries.
+// The package does no I/O, and starts no goroutine. Reading order: state.go, judge.go, ballots.go, count.go,
+// actions.go, releases.go.
 package majority

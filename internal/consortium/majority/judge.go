@@ -2,6 +2,7 @@ package majority
 
 import (
 	"bytes"
+	"cmp"
 	"crypto/x509"
 	"encoding/json"
 	"fmt"
@@ -16,7 +17,12 @@ import (
 )
 
 // Write is one write of a transaction, as a change feed has it.
-type Write = founding.Write
+type Write struct {
+	Map     string `json:"map"`
+	Key     []byte `json:"key"`
+	Value   []byte `json:"value"`
+	Deleted bool   `json:"deleted"`
+}
 
 // Judge moves a State through the transactions of a feed of Tables. All of the feed is the service's word.
 type Judge struct {
@@ -33,21 +39,6 @@ type Judge struct {
 	AllDecisions bool
 
 	Findings
-
-	// Only Explain sets these. groups replaces those of founding.RuleTables, and own is as in Question.
-	groups, own []string
-}
-
-// groupOf returns "" for a table that is not judged.
-func (j *Judge) groupOf(table string) string {
-	if j.groups == nil {
-		return groupOf(table)
-	}
-	group := founding.GroupOf(table)
-	if !slices.Contains(j.groups, group) {
-		return ""
-	}
-	return group
 }
 
 // Findings say which changes the votes explain.
@@ -127,11 +118,10 @@ func (j *Judge) Add(seqno synod.SeqNo, writes []Write) error {
 	vote := j.tally(tx) // by the members before the transaction
 	vote.SeqNo = seqno
 	var needy []change
-	changes := j.apply(seqno, writes)
-	for _, c := range changes {
+	for _, c := range j.apply(seqno, writes) {
 		switch {
-		case j.groupOf(c.Map) != "" && c.repeatsField():
-			j.Dispute(j.groupOf(c.Map), fmt.Sprintf("the row %.70q of %s has a field twice", c.Key, c.Map))
+		case groupOf(c.Map) != "" && c.repeatsField():
+			j.Dispute(groupOf(c.Map), fmt.Sprintf("the row %.70q of %s has a field twice", c.Key, c.Map))
 		case !j.isRoutine(c, writes, tx):
 			needy = append(needy, c.parts()...)
 		}
@@ -139,9 +129,7 @@ func (j *Judge) Add(seqno synod.SeqNo, writes []Write) error {
 	if unread != nil && len(needy) > 0 && !vote.unchecked {
 		return unread
 	}
-	// Explain also reports the removals, which need no vote, and the results of the member's own votes.
-	isReported := j.groups != nil && (len(changes) > 0 || slices.Contains(j.own, vote.Proposal))
-	if vote.refusal == "" && (len(needy) > 0 || isReported) {
+	if vote.refusal == "" && len(needy) > 0 {
 		err := j.bind(vote)
 		if err != nil {
 			return err
@@ -150,7 +138,7 @@ func (j *Judge) Add(seqno synod.SeqNo, writes []Write) error {
 	for _, c := range needy {
 		j.judge(c, vote)
 	}
-	if vote.refusal == "" && vote.hasMajority() && (vote.isBound || j.groups == nil) {
+	if vote.refusal == "" && vote.hasMajority() {
 		j.Decisions = append(j.Decisions[max(0, len(j.Decisions)-decisionsMax+1):], vote.Decision)
 	}
 	j.close(seqno, tx)
@@ -162,7 +150,8 @@ type vote struct {
 	Decision
 	proposal *Proposal
 	refusal  string // why it explains nothing
-	isBound  bool   // the ballots are known to be for this text
+	// lacks says why a majority is not enough under the constitution.
+	lacks string
 	// unchecked says that the member has agreed, and that the effects are the service's word.
 	unchecked bool
 }
@@ -189,7 +178,9 @@ func (j *Judge) tally(tx *proposals.Transaction) *vote {
 	// The host of virtual nodes can read everything anyway.
 	v.unchecked = v.Supported && (j.Rows == nil || !j.Hardware)
 	switch {
-	case v.Supported || v.hasMajority():
+	case v.Supported:
+	case v.hasMajority():
+		v.lacks = j.lacksVotes(name, p, v.Constitution)
 	case j.Rows == nil:
 		v.refusal = "you have not voted for " + name + ", and the node does not show enough to verify the other ballots"
 	default:
@@ -204,7 +195,6 @@ func (j *Judge) bind(v *vote) error {
 		return nil
 	}
 	bound, err := j.isBound(v.Proposal, v.proposal)
-	v.isBound = bound
 	if err == nil && !bound {
 		v.refusal = "the text that the node shows for proposal " + words.ShortID(v.Proposal) + " is another proposal's, or has counted before"
 	}
@@ -224,7 +214,7 @@ type change struct {
 func (j *Judge) apply(seqno synod.SeqNo, writes []Write) []change {
 	var changes []change
 	for _, w := range writes {
-		group := j.groupOf(w.Map)
+		group := groupOf(w.Map)
 		if group == "" && w.Map == tables.Seats && !w.Deleted {
 			changes = append(changes, change{Write: w})
 		}
@@ -240,6 +230,7 @@ func (j *Judge) apply(seqno synod.SeqNo, writes []Write) []change {
 		case w.Deleted:
 			delete(j.Rows[w.Map], string(w.Key))
 		default:
+			j.noteAdded(w, had)
 			j.Rows.put(founding.Row{Table: w.Map, Key: w.Key, Value: w.Value})
 		}
 		changes = append(changes, change{w, old, j.Rows})
@@ -248,17 +239,15 @@ func (j *Judge) apply(seqno synod.SeqNo, writes []Write) []change {
 }
 
 func (j *Judge) judge(c change, v *vote) {
-	why := v.refusal
-	// What a service's own action writes is a guess. That is enough for a keeper, but must not spare a person the question.
-	names := func(a Action) bool { return c.isNamedBy(a) && (j.groups == nil || !a.isCustom()) }
-	if why == "" && !v.unchecked && !slices.ContainsFunc(v.Actions, names) {
+	why := cmp.Or(v.refusal, v.lacks)
+	if why == "" && !v.unchecked && !slices.ContainsFunc(v.Actions, c.isNamedBy) {
 		why = fmt.Sprintf("the signed text of proposal %s does not name the row %.70q of %s", words.ShortID(v.Proposal), c.Key, c.Map)
 	}
 	switch {
 	case c.Map == tables.Seats && why == "":
 		j.Seated = append(j.Seated, hostOf(c))
-	case j.groupOf(c.Map) != "" && why != "":
-		j.Dispute(j.groupOf(c.Map), why)
+	case groupOf(c.Map) != "" && why != "":
+		j.Dispute(groupOf(c.Map), why)
 	}
 }
 

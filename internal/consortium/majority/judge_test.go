@@ -14,6 +14,7 @@ import (
 
 	"synod"
 	"synod/client"
+	"synod/constitutions"
 	"synod/internal/base/sha256hex"
 	"synod/internal/consortium/tally"
 	"synod/internal/crypto/cose"
@@ -44,6 +45,12 @@ type feed struct {
 
 func rootAt(size synod.SeqNo) [32]byte { return sha256.Sum256(fmt.Append(nil, size)) }
 
+var service = strings.Repeat("5", 64)
+
+func constitution(text string) founding.Row {
+	return founding.Row{Table: tables.Constitution, Key: tables.UnitKey(), Value: testkit.Must(json.Marshal(text))}
+}
+
 func newFeed() *feed {
 	rows := Rows{}
 	for m, info := range map[member]string{
@@ -53,10 +60,11 @@ func newFeed() *feed {
 		rows.put(founding.Row{Table: tables.MemberCerts, Key: []byte(m.id), Value: []byte(m.CertPEM)})
 		rows.put(founding.Row{Table: tables.Members, Key: []byte(m.id), Value: []byte(info)})
 	}
+	rows.put(constitution(constitutions.Managed()))
 	rows.put(founding.Row{Table: tables.SNPChips, Key: []byte("chip"), Value: []byte(`"AllowedToJoin"`)})
 	rows.put(founding.Row{Table: tables.SNPMeasurements, Key: []byte("old"), Value: []byte(`"AllowedToJoin"`)})
 	return &feed{seqno: 10, Judge: Judge{
-		State: &State{Rows: rows, Hardware: true}, Member: testkit.Must(identity.ParseCertPEM([]byte(c.CertPEM))),
+		State: &State{Rows: rows, Hardware: true, Added: []synod.MemberID{inactive.id}}, Keys: []string{service}, Member: testkit.Must(identity.ParseCertPEM([]byte(c.CertPEM))),
 		RootAt: func(size, _ synod.SeqNo) ([32]byte, [][32]byte, error) { return rootAt(size), nil, nil },
 	}}
 }
@@ -100,7 +108,7 @@ func (f *feed) propose(actions string) string {
 
 func ballot(by member, id, script string) Write {
 	payload := testkit.Must(json.Marshal(map[string]string{"ballot": script}))
-	return row(tables.COSEHistory, by.id, sign(by, client.Message{Kind: client.KindBallot, ProposalID: id, Payload: payload}))
+	return row(tables.COSEHistory, by.id, sign(by, client.Message{Kind: client.KindBallot, ProposalID: id, Service: service, Payload: payload}))
 }
 
 func (f *feed) vote(id string, voters ...member) string {
@@ -158,6 +166,23 @@ func TestOnlySignedVotesExplainAChange(t *testing.T) {
 	}{
 		"a majority":           {byVoters(a, b), ""},
 		"the member's own yes": {byVoters(c), ""},
+		"a majority under a constitution that counts in its own way": {func(f *feed) {
+			f.Rows.put(constitution("export function resolve() {}"))
+			byVoters(a, b)(f)
+		}, "only all of them are proof"},
+		"all members under such a constitution": {func(f *feed) {
+			f.Rows.put(constitution("export function resolve() {}"))
+			f.Member = nil
+			byVoters(a, b, c)(f)
+		}, ""},
+		"a majority that lacks a founder": {func(f *feed) {
+			f.Added = nil
+			byVoters(a, b)(f)
+		}, "only 2 of the 4 members who may count"},
+		"a ballot that names no service": {withBallot(func(id string) Write {
+			payload := testkit.Must(json.Marshal(map[string]string{"ballot": client.BallotFor}))
+			return row(tables.COSEHistory, b.id, sign(b, client.Message{Kind: client.KindBallot, ProposalID: id, Payload: payload}))
+		}), few},
 		"a majority against the member": {func(f *feed) {
 			id := f.propose(addCode)
 			f.show(ballot(c, id, client.BallotAgainst))
@@ -165,7 +190,8 @@ func TestOnlySignedVotesExplainAChange(t *testing.T) {
 		}, ""},
 		"two open proposals": {func(f *feed) {
 			first := f.vote(f.propose(addCode), a)
-			f.pass(act("set_constitution", object{"constitution": "new"}), row(tables.Constitution, string(tables.UnitKey()), "new"))
+			next := constitutions.Managed() + "\n// new\n"
+			f.pass(act("set_constitution", object{"constitution": next}), row(tables.Constitution, string(tables.UnitKey()), next))
 			f.accept(f.vote(first, b), code)
 		}, ""},
 		"the portal's ballot": {withBallot(func(id string) Write {

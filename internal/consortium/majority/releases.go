@@ -50,6 +50,12 @@ func partsOfWithdrawal(release any, rows Rows) []Action {
 	})
 }
 
+// WithdrawsUnknown reports whether an action withdraws a release that the rows of the settings lack. They may be nil.
+func (a Action) WithdrawsUnknown(settings Rows) bool {
+	name, _ := a.Args["release"].(string)
+	return a.Name == "withdraw_release" && !settings.Has(releases, []byte(name))
+}
+
 // removalsOf leaves out the minimum versions of firmware, which are never removed.
 func removalsOf(parts []Action) []Action {
 	var removals []Action
@@ -61,19 +67,4 @@ func removalsOf(parts []Action) []Action {
 		}
 	}
 	return removals
-}
-
-// namesRelease also allows that other releases no longer replace some code.
-func namesRelease(args object, c change) bool {
-	was, is := asObject(parse(c.old)), asObject(parse(c.Value))
-	if args["release"] == string(c.Key) {
-		return len(is) == 2 && same(is["allow"], args["allow"]) && sameFields(asObject(is["disallow"]), asObject(args["disallow"]))
-	}
-	for kind, list := range asObject(is["disallow"]) {
-		replaced := textsOf(asObject(was["disallow"])[kind])
-		if slices.ContainsFunc(textsOf(list), func(code string) bool { return !slices.Contains(replaced, code) }) {
-			return false
-		}
-	}
-	return c.changesOnly("disallow")
 }

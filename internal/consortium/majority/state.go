@@ -20,6 +20,8 @@ type State struct {
 	BeforeUnread synod.TxID `json:"before_unread,omitzero"`
 	// LastWrite is the last transaction that wrote to any proposal.
 	LastWrite synod.SeqNo `json:"last_write"`
+	// Added has the members who have come after the rows were taken, and so are no founders.
+	Added []synod.MemberID `json:"added,omitempty"`
 	// Hardware says that the service has ever run on hardware.
 	Hardware bool `json:"hardware,omitempty"`
 }
@@ -43,8 +45,8 @@ type Proposal struct {
 	Yes []synod.MemberID `json:"yes,omitempty"`
 	// Supported says that the member has submitted it, or has cast a ballot that may be a yes.
 	Supported bool `json:"supported,omitempty"`
-
-	no []synod.MemberID // who have voted against any text. Only Explain reads it
+	// No has those who have voted against any text.
+	No []synod.MemberID `json:"no,omitempty"`
 }
 
 // Rows has the rows of some of founding.VotedGroups, by table and key. A State has only those of founding.RuleTables.

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"synod/internal/base/sha256hex"
 	"synod/internal/store/founding"
 )
 
@@ -24,9 +25,9 @@ func (r *review) base() int {
 
 // compareTables is needed because whoever has the lost service's key can append to its ledger.
 func (r *review) compareTables() {
+	r.Changed = r.steps[0].changesSince(&founding.Anchor{Tables: r.baseline.Rules}, false)
 	var anchor, latest *founding.Anchor // the newest so far
-	var unexplained, digests []string
-	hardware := false
+	hardware := r.baseline.IsKnown()
 	for i, step := range slices.Backward(r.offer.recoveries[:r.base()+1]) {
 		seen := r.seenBefore(step)
 		if seen.Anchor != nil {
@@ -35,43 +36,84 @@ func (r *review) compareTables() {
 		if seen.Anchor != nil && seen.Anchor.ServiceKey == step.Previous.ServiceKey { // one of another key can refuse a ledger, but vouches for none
 			r.Recovery.Seen = seen.Anchor
 		}
-		hardware = hardware || (anchor != nil && anchor.Hardware) || step.isBoundBy(seen.JoinPolicy)
-		// A ledger can match the anchor, and still undo what the member has read of since. Without a root, no ballots could explain that.
-		if hardware && seen.Latest != nil && (r.Lost > 0 || (seen.Latest.Root != "" && len(seen.anchors()) == 2)) {
+		hardware = hardware || (anchor != nil && anchor.Hardware)
+		// A ledger can match the anchor, and still undo what the member has read of since.
+		if hardware && seen.Latest != nil && (r.Lost > 0 || len(seen.anchors()) == 2) {
 			latest = seen.Latest
 		}
 		if i >= len(r.steps) {
 			continue
 		}
 		// An opening issues new shares. If the recovery before this one is under review too, only it can have signed them, and
-		// it could have had the member's share itself.
-		reissued := seen.Anchor == nil && (i < len(r.steps)-1 || !hardware)
-		for _, g := range slices.Concat(step.changesSince(anchor, reissued), step.changesSince(latest, reissued)) {
-			r.Changed = appendNew(r.Changed, g.Name)
-			if step.isExplained(g.Name, r.ballots) {
-				continue
-			}
-			unexplained = appendNew(unexplained, g.Name)
-			if g.Name != groupJoinPolicy {
-				digests = appendNew(digests, fmt.Sprintf("%s %.64q", g.Name, cmp.Or(g.Digest, "none")))
-			}
-		}
+		// it could have had the member's share itself. The host of virtual nodes has the secret of any backup.
+		reissued := (seen.Anchor == nil && (i < len(r.steps)-1 || !hardware)) || (r.Lost > 0 && r.isAllVirtual())
+		r.Changed = slices.Concat(r.Changed, step.changesSince(anchor, reissued), step.changesSince(latest, reissued))
 	}
-	if len(digests) > 0 {
-		changed := slices.DeleteFunc(slices.Clone(unexplained), func(name string) bool { return name == groupJoinPolicy })
-		r.doubt(&Finding{Kind: Tables, Text: r.describeChanges(changed), Details: strings.Join(digests, ", ")})
-	}
-	switch {
-	case !slices.Contains(unexplained, groupJoinPolicy):
-	case r.Lost > 0 && hardware:
-		r.doubt(finding(Machine, "this shorter ledger has another join policy than you saw last, so it may admit code or machines that members have removed"))
-	default:
-		r.doubt(finding(JoinPolicy, "the join policy has changed since you saw it last"))
-	}
+	r.doubtTables()
+	r.doubtJoinPolicy(hardware)
 	if r.Recovery.Seen == nil {
 		r.doubt(finding(NoState, "you have not seen the lost service on this device, so nothing shows whether the ledger was cut: compare %s with other members' records",
 			r.Recovery.Previous.Last))
 	}
+}
+
+// ChangedNames returns the names of the groups in Changed.
+func (v *Verdict) ChangedNames() []string {
+	var names []string
+	for _, g := range v.Changed {
+		names = appendNew(names, g.Name)
+	}
+	return names
+}
+
+func (r *review) doubtTables() {
+	var names, digests []string
+	for _, g := range r.Changed {
+		if g.Name != groupJoinPolicy {
+			names = appendNew(names, g.Name)
+			digests = appendNew(digests, fmt.Sprintf("%s %.64q", g.Name, cmp.Or(g.Digest, "none")))
+		}
+	}
+	slices.Sort(digests)
+	if len(names) > 0 {
+		r.doubt(&Finding{Kind: Tables, Text: r.describeChanges(names), Details: strings.Join(digests, ", ")})
+	}
+}
+
+// doubtJoinPolicy names all that the member would allow by its consent.
+func (r *review) doubtJoinPolicy(hardware bool) {
+	added, removed := r.joinPolicyChanges()
+	if slices.Contains(r.ChangedNames(), groupJoinPolicy) {
+		doubt := finding(JoinPolicy, "the join policy has changed since you saw it last")
+		if r.Lost > 0 && hardware {
+			doubt = finding(Machine, "this shorter ledger has another join policy than you saw last, so it may admit code or machines that members have removed")
+		}
+		doubt.Details = doubt.Text // a ban that other members repeat meanwhile needs no second consent
+		if removed != "" {
+			doubt.Text += ". It no longer admits " + removed
+		}
+		r.doubt(doubt)
+	}
+	if added != "" { // an open service shows no join policy, so this is a doubt of its own
+		r.doubt(finding(JoinPolicy, "the join policy admits more than you have allowed: %s", added))
+	}
+}
+
+// joinPolicyChanges compares the recovered join policy with the allowed one, as the member's bans leave both.
+func (r *review) joinPolicyChanges() (added, removed string) {
+	if r.offer.JoinPolicy == nil || r.baseline.Allowed == nil {
+		return "", ""
+	}
+	offered, _ := enforce(r.baseline.InForce(), r.offer.JoinPolicy)
+	allowed, _ := enforce(r.baseline.InForce(), r.baseline.Allowed)
+	additions := []string{List(bansBetween(offered, allowed))}
+	if offered.NodeJoinPolicy != "" && offered.NodeJoinPolicy != allowed.NodeJoinPolicy {
+		additions = append(additions, "code by the script with the SHA-256 "+sha256hex.Sum([]byte(offered.NodeJoinPolicy)))
+	}
+	if len(offered.Virtual.Measurements) > len(allowed.Virtual.Measurements) || len(offered.Virtual.HostData) > len(allowed.Virtual.HostData) {
+		additions = append(additions, "further virtual nodes")
+	}
+	return strings.TrimPrefix(strings.Join(additions, ", "), ", "), List(bansBetween(allowed, offered))
 }
 
 // changesSince returns the groups that differ from those of an anchor, which may be nil. New shares are no change if the
@@ -107,6 +149,8 @@ func (r *review) describeVisit() string {
 	for _, step := range r.offer.recoveries {
 		seen := r.seenBefore(step)
 		switch {
+		case seen.Anchor != nil && r.baseline.Lags(seen.Anchor.Tables):
+			return "the last state that you or signed ballots have confirmed"
 		case seen.Latest != nil && (seen.Anchor == nil || seen.Anchor.Tables != seen.Latest.Tables):
 			return "your last visit as a member"
 		case seen.Anchor != nil && seen.At.IsZero():
@@ -126,7 +170,11 @@ func appendNew(list []string, s string) []string {
 }
 
 // TableGroup has the digest of a group of tables after a recovery, and the one that a member saw last.
-type TableGroup struct{ Name, Digest, Seen string }
+type TableGroup struct {
+	Name   string `json:"name"`
+	Digest string `json:"digest"`
+	Seen   string `json:"seen"`
+}
 
 // HasChanged is false if the member has seen no digest.
 func (g TableGroup) HasChanged() bool { return g.Seen != "" && g.Seen != g.Digest }

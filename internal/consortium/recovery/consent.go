@@ -1,6 +1,7 @@
 package recovery
 
 import (
+	"errors"
 	"slices"
 	"strings"
 	"time"
@@ -37,7 +38,7 @@ var answers = map[Kind]answer{
 	Loss:         acceptsLoss | copiesRules, // the original keeps what a copy lacks
 	Fork:         acceptsLoss,
 	Copy:         makesCopy | replaces,
-	Tables:       readsVerdict | acceptsLoss, // an older ledger has other tables
+	Tables:       readsVerdict,
 	Machine:      readsVerdict,
 	UndecidedBan: readsVerdict,
 	SilentKeeper: readsVerdict | makesCopy, // nobody signs for a copy
@@ -45,6 +46,7 @@ var answers = map[Kind]answer{
 	OwnVote:      readsVerdict,
 	UnseenResult: readsVerdict,
 	NoState:      readsVerdict,
+	NoStatement:  readsVerdict,
 	Snapshot:     readsVerdict,
 	VirtualNodes: readsVerdict,
 }
@@ -130,6 +132,10 @@ type Approval struct {
 	recovery *founding.Checked
 	// Accepted is to be added to Known.Accepted in the member's later steps.
 	Accepted []string
+	// Baseline is that of the new key. It is nil for virtual nodes.
+	Baseline *Baseline
+
+	isOpen bool
 }
 
 // Accept returns a *Finding for a refusal, and a *DoubtError if the consent is not enough.
@@ -141,14 +147,18 @@ func (v *Verdict) Accept(c Consent) (*Approval, error) {
 	if err != nil {
 		return nil, err
 	}
-	// This comes last, because callers wait for a host's statement.
+	// These come last, because callers wait for a host's statement, and for the vote that repeats a ban.
 	if v.Proof == "" {
 		return nil, ErrUnvouched
 	}
-	if c.hasRead(v) {
-		return &Approval{v.Recovery, v.Settles}, nil
+	if v.Readmits != nil {
+		return nil, v.Readmits
 	}
-	return &Approval{v.Recovery, v.explained}, nil
+	approval := &Approval{recovery: v.Recovery, Baseline: v.approved, isOpen: v.isOpen}
+	if c.hasRead(v) {
+		approval.Accepted = v.Settles
+	}
+	return approval, nil
 }
 
 // ErrUnvouched is the refusal of a recovery without a Proof.
@@ -159,5 +169,8 @@ func (a *Approval) Previous() string { return a.recovery.Previous.ServiceKey }
 
 // Seal encrypts a member's share for the approved recovery.
 func (a *Approval) Seal(member synod.MemberID, share secrets.Share) ([]byte, error) {
+	if a.isOpen && a.recovery.Hardware { // the review has then not read the join policy
+		return nil, errors.New("the node says that the service is open, so it needs no share")
+	}
 	return a.recovery.Seal(member, share)
 }

@@ -22,9 +22,6 @@ func (r *review) compareHistory() {
 	}
 	for _, floor := range r.known.Lacking {
 		r.doubt(floor.Unproven(r.known.Lost(r.Recovery.Previous, floor, r.offer.Has)))
-		if !r.offer.Has(floor.ServiceKey) {
-			r.dropped = appendNew(r.dropped, floor.ServiceKey)
-		}
 	}
 	for i, step := range r.steps {
 		if i > 0 {
@@ -38,9 +35,7 @@ func (r *review) compareHistory() {
 	r.compareKeepers() // the rest depends on r.Lost
 	r.compareTables()
 	for _, vote := range r.takings() {
-		if !r.isSettled(vote, r.ballots) && !r.isSettled(vote, r.ballotsSinceVotes) {
-			r.doubt(r.compareVote(vote))
-		}
+		r.doubt(r.compareVote(vote))
 	}
 }
 
@@ -88,7 +83,7 @@ func (r *review) compareKeepers() {
 
 // compareVote goes by the digests alone. A recovery drops open proposals, and the next decision deletes them.
 func (r *review) compareVote(vote Vote) *Finding {
-	if r.Lost == 0 && vote.mayHavePassed(r.Changed) {
+	if r.Lost == 0 && vote.mayHavePassed(r.ChangedNames()) {
 		return vote.finding(UnseenResult, "have not seen its result: it can explain the changes, but so can another proposal")
 	}
 	return vote.finding(OwnVote, "this ledger does not show that it has passed: the deciding vote may have been cut off")
@@ -144,7 +139,6 @@ func (r *review) demand(floor Floor, later []founded) {
 			floor.ServiceKey, floor.Committed, cmp.Or(floor.Source, "which you saw committed"))
 		fork.Lost = r.known.Lost(r.Recovery.Previous, floor, r.offer.Has)
 		r.doubt(fork)
-		r.dropped = appendNew(r.dropped, floor.ServiceKey)
 		return
 	}
 	for _, step := range slices.Backward(later) {

@@ -18,7 +18,7 @@ func TestKeepersForkCountsLikeTheMembersOwn(t *testing.T) {
 			s.Seen.Votes = []recovery.Vote{{Proposal: "p", Actions: []string{"remove_user"}}}
 			s.Tables.Users = "x"
 		},
-		"a ban in the fork": func(s *recoveries.Scene) { s.Known.Seen["X"] = &recovery.Seen{JoinPolicy: recoveries.Ban()} },
+		"a ban in the fork": func(s *recoveries.Scene) { s.Shows("X", recoveries.Ban()) },
 	} {
 		own, keepers := recoveries.NewScene(true), recoveries.NewScene(true)
 		own.Known.Floors = []recovery.Floor{recovery.NewFloor("X", root, "")}

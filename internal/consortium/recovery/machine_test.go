@@ -1,16 +1,13 @@
 package recovery_test
 
 import (
-	"strings"
+	"math/rand/v2"
 	"testing"
 
 	"synod"
 	"synod/internal/base/sha256hex"
-	"synod/internal/consortium/majority"
 	"synod/internal/consortium/recovery"
-	"synod/internal/crypto/attest"
 	"synod/internal/lab/recoveries"
-	"synod/internal/lab/testkit"
 	"synod/internal/store/tables"
 )
 
@@ -25,35 +22,64 @@ func TestForkHidesNoBanInTheLedger(t *testing.T) {
 	}
 }
 
-func TestLiftedBanAcceptsNoOtherBan(t *testing.T) {
-	s := recoveries.NewScene(true)
-	s.Seen.FormerPolicies, s.Seen.JoinPolicy = []*attest.Policy{s.Seen.JoinPolicy}, recoveries.Ban()
-	lift := recovery.VoteFor("p", []byte(strings.Replace(recoveries.BanProposal, "remove", "add", 1)), nil)
-	lift.Service = s.ServiceKey
-	s.Known.Seen[s.ServiceKey] = &recovery.Seen{Votes: []recovery.Vote{*lift}}
-	s.Known.Accepted = testkit.Must(s.Review().Accept(recovery.Consent{})).Accepted
-	s.Known.Seen[s.ServiceKey].Votes = nil
-	got := kindsOf(s.Review())
-	if got != "" {
-		t.Errorf("got %q for the ban that the member has lifted", got)
+// The host changes an honest offer at random. The member has allowed one measurement, and has seen the other banned.
+func TestOnlyAKnownRecoveryIsApprovedUnasked(t *testing.T) {
+	type change struct {
+		isHarmful bool
+		apply     func(*recoveries.Scene)
 	}
-	s.Seen.JoinPolicy.SNP.Chips = []string{strings.Repeat("02", 64)}
-	got = kindsOf(s.Review())
-	if got != "banned" {
-		t.Errorf("got %q, although the member has since seen the chip banned, and has only allowed the code", got)
+	changes := []change{
+		{true, func(s *recoveries.Scene) { s.RunOtherCode() }},
+		{true, func(s *recoveries.Scene) { s.Tables.Constitution = "x" }},
+		{true, func(s *recoveries.Scene) { s.Tables.Members = "x" }},
+		{true, func(s *recoveries.Scene) { s.Tables.JoinPolicy = "x" }},
+		{true, func(s *recoveries.Scene) { s.Tables.Rules = "x" }},
+		{true, func(s *recoveries.Scene) { s.Tables.Application = "x" }},
+		{true, func(s *recoveries.Scene) { s.Tables.Users = "x" }},
+		{true, func(s *recoveries.Scene) { s.Tables.Access = "" }},
+		{true, func(s *recoveries.Scene) {
+			s.LedgerPolicy.SNP.Measurements = append(s.LedgerPolicy.SNP.Measurements, recoveries.Ban().SNP.Measurements...)
+		}},
+		{false, func(s *recoveries.Scene) { s.Previous.Last.SeqNo++ }},
+		{false, func(s *recoveries.Scene) { s.Previous.Links = []tables.Bytes{[]byte("link")} }},
+		{false, func(s *recoveries.Scene) { s.Previous.Snapshot, s.Previous.SnapshotRecorded = "x", true }},
+		{false, func(s *recoveries.Scene) { s.Previous.Statements = []string{"of a copy"} }},
+		{false, func(s *recoveries.Scene) { s.Again() }},
+	}
+	approved := 0
+	for seed := range uint64(200) {
+		dice := rand.New(rand.NewPCG(seed, 0)) //nolint:gosec // a seed must repeat
+		s := recoveries.NewScene(true)
+		if dice.IntN(2) == 0 {
+			s.BanOtherCode()
+		}
+		isHarmful := false
+		for _, c := range changes {
+			if dice.IntN(8) == 0 {
+				c.apply(s)
+				isHarmful = isHarmful || c.isHarmful
+			}
+		}
+		got := outcome(s.Review(), recovery.Consent{Loss: 1000})
+		if (got == "-") == isHarmful {
+			t.Errorf("seed %d: the recovery needs %q, and is harmful: %t", seed, got, isHarmful)
+		}
+		if got == "-" {
+			approved++
+		}
+	}
+	if approved == 0 {
+		t.Error("no recovery was approved")
 	}
 }
 
 // The removed node has the secret of the first voter's anchor, so its host can make a link to a secret of its own.
 func TestRemovedNodeCannotChooseTheSecret(t *testing.T) {
 	s := recoveries.NewScene(true)
-	s.Seen.Anchor.Root, s.Seen.Anchor.Link = "r", sha256hex.Sum([]byte("seen"))
+	s.Seen.Anchor.Link = sha256hex.Sum([]byte("seen"))
 	s.Seen.Votes = []recovery.Vote{*recovery.VoteFor("p", []byte(`{"actions":[{"name":"remove_node"}]}`), nil)}
 	s.Tables.Shares, s.Previous.Links = "forged", []tables.Bytes{[]byte("forged"), []byte("seen")}
-	s.Known.Explain = func(majority.Question) *majority.Answer {
-		return &majority.Answer{Decisions: []majority.Decision{{Proposal: "p", Yes: 2, Voters: 3}}}
-	}
 	if outcome(s.Review(), recovery.Consent{}) == "-" {
-		t.Error("copied ballots settle the vote, and nothing shows that the removal's rekey is the service's")
+		t.Error("the review approves, although nothing shows that the removal's rekey is the service's")
 	}
 }

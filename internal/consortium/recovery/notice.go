@@ -15,7 +15,7 @@ func (r *review) isAllVirtual() bool {
 	}
 	byFloor := slices.ContainsFunc(r.known.Floors, func(f Floor) bool { return f.Hardware })
 	byNode := slices.ContainsFunc(r.offer.recoveries, func(f founded) bool { return f.row.Evidence.OnHardware() })
-	return !r.known.Hardware && !byFloor && !byNode
+	return !r.known.Hardware && !r.baseline.IsKnown() && !byFloor && !byNode
 }
 
 // makeNotices is for virtual nodes that have lost nothing. Their host can read and forge all anyway, so a doubt

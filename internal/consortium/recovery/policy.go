@@ -73,7 +73,7 @@ func changesJoinPolicy(actions []majority.Action) bool {
 	return slices.ContainsFunc(actions, func(a majority.Action) bool { return edits[a.Name] != nil })
 }
 
-// policyAfter returns a copy of a join policy, as some actions leave it.
+// policyAfter returns a copy of a join policy, as some actions leave it. before may be nil.
 func policyAfter(before *attest.Policy, actions []majority.Action) *attest.Policy {
 	after := &attest.Policy{}
 	text, _ := json.Marshal(before) // it is a node's response

@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"synod/internal/consortium/delegation"
-	"synod/internal/consortium/majority"
 	"synod/internal/crypto/attest"
 	"synod/internal/store/founding"
 	"synod/internal/trust/evidence"
@@ -21,64 +20,74 @@ type review struct {
 	options evidence.Options
 	// steps has the recoveries since the known key, newest first. The newest alone is not enough: after an
 	// earlier one, new transactions take the numbers of lost ones, and tables can be changed back.
-	steps []founded
-	// dropped has the keys that the member knows, and the history lacks.
-	dropped []string
+	steps    []founded
+	baseline Baseline
 	// votes has those of the member whose results it has not seen.
 	votes []Vote
-	// ballots is nil in the first of two reviews, and if the ballots could not be verified.
-	ballots *majority.Answer
-	// ballotsSinceVotes begins at an older anchor; see askAboutCarriedVotes. It only settles votes, and may be nil.
-	ballotsSinceVotes *majority.Answer
 }
 
 // Review judges each recovery between the key that a member knows and that of an offer. options has the member's policy.
 func Review(offer *Offer, known Known, options evidence.Options) *Verdict {
-	empty := review{offer: offer, known: known, options: options, steps: offer.since(known.Key)}
-	if len(empty.steps) == 0 {
-		return &Verdict{Refusal: empty.otherService()}
+	r := &review{offer: offer, known: known, options: options, steps: offer.since(known.Key), baseline: known.baseline()}
+	if len(r.steps) == 0 {
+		return &Verdict{Refusal: r.otherService()}
 	}
-	first := empty
-	first.run()
-	// The node has to read its ledger for the ballots, so the review asks for them only if they could end a doubt.
-	ballots := first.askForBallots()
-	if ballots == nil {
-		return &first.Verdict
-	}
-	second := empty
-	second.ballots = ballots
-	second.ballotsSinceVotes = first.askAboutCarriedVotes()
-	second.explained = first.explainable()
-	second.Rows = ballots.Rows
-	second.run()
-	second.tellDecisions()
-	return &second.Verdict
-}
-
-func (r *review) run() {
 	r.Recovery = new(*r.steps[0].Checked)
 	r.compareHistory()
 	r.Refusal = r.checkNodes()
 	if r.Refusal == nil {
 		r.Recovery.Hardware = r.steps[0].row.Evidence.OnHardware()
 		r.Proof = r.proof()
+		r.checkReadmission()
+		r.approved, r.isOpen = r.nextBaseline(), offer.IsOpen
 	}
 	r.identify()
 	if r.Refusal == nil && r.Lost == 0 && r.isAllVirtual() {
 		r.makeNotices()
 	}
+	return &r.Verdict
+}
+
+// Unreviewed returns the verdict for a single step at a node without a founding statement. It has no Proof, so it gives no Approval.
+func Unreviewed(offer *Offer) *Verdict {
+	v := &Verdict{Recovery: &founding.Checked{Statement: founding.Statement{ServiceKey: offer.Key}}}
+	v.Doubts = []Finding{*finding(NoStatement, "the node shows no founding statement of a recovery, as a node of CCF, so nothing shows whether its ledger was cut or changed")}
+	v.identify()
+	return v
+}
+
+// nextBaseline returns the value of Approval.Baseline. doubtJoinPolicy has named what it adds to Allowed.
+func (r *review) nextBaseline() *Baseline {
+	if !r.Recovery.Hardware {
+		return nil
+	}
+	next := r.baseline
+	next.Keys = slices.Clone(next.Keys)
+	for _, step := range slices.Backward(r.steps) {
+		next.Keys = appendNew(next.Keys, step.Previous.ServiceKey)
+	}
+	if r.Lost > 0 {
+		next.Rewind()
+	}
+	if r.offer.JoinPolicy == nil {
+		next.Accept(r.Recovery.Tables, next.Allowed)
+		return &next
+	}
+	next.See(r.offer.JoinPolicy, r.Recovery.Tables.JoinPolicy)
+	next.Accept(r.Recovery.Tables, r.offer.JoinPolicy)
+	return &next
 }
 
 // doubt adds one, unless the member has accepted it before. A loss and a copy need their answers in each step.
 func (r *review) doubt(d *Finding) {
-	if !slices.Contains(r.Doubts, *d) && !slices.Contains(r.known.Accepted, d.id()) {
+	if !slices.ContainsFunc(r.Doubts, d.isSame) && !slices.Contains(r.known.Accepted, d.id()) {
 		r.Doubts = append(r.Doubts, *d)
 		r.Lost = max(r.Lost, d.Lost)
 	}
 }
 
 func (r *review) notice(n *Finding) {
-	if !slices.Contains(r.Notices, *n) {
+	if !slices.ContainsFunc(r.Notices, n.isSame) {
 		r.Notices = append(r.Notices, *n)
 	}
 }
@@ -100,63 +109,55 @@ func (r *review) seenBefore(step founded) *Seen {
 
 // checkNodes returns the refusal of a recovering node, or adds the doubts about them.
 func (r *review) checkNodes() *Finding {
-	hardware := r.known.Hardware
-	var admitted *attest.Policy
-	var wasHardware, outdated bool
+	hardware := r.known.Hardware || r.baseline.IsKnown()
 	var ban *Finding
 	for i, step := range slices.Backward(r.offer.recoveries) {
 		seen := r.seenBefore(step)
-		wasHardware = wasHardware || (seen.Anchor != nil && seen.Anchor.Hardware)
-		hardware = hardware || wasHardware
-		// Among virtual nodes, a join policy protects nothing. Commands that only read save it without an anchor.
-		binds := wasHardware || (seen.Anchor == nil && step.isBoundBy(seen.JoinPolicy))
-		// The earlier service may have gone on after the member's approval, and have banned more.
-		inherited := admitted != nil && seen.isOnlyApproved()
-		if binds && !inherited {
-			admitted = cmp.Or(seen.JoinPolicy, admitted)
-			outdated = seen.JoinPolicyOutdated || (outdated && seen.JoinPolicy == nil)
-			r.MachineUnchecked = admitted == nil
-		}
+		hardware = hardware || (seen.Anchor != nil && seen.Anchor.Hardware)
 		if i >= len(r.steps) {
 			continue
 		}
 		hardware = hardware || step.row.Evidence.OnHardware()
-		refusal := r.checkEvidence(step, hardware, admitted)
+		claims, refusal := r.checkEvidence(step, hardware)
 		if refusal != nil {
 			return refusal
 		}
-		if outdated {
+		if seen.JoinPolicyOutdated || r.known.seenOf(r.known.baselineKey()).JoinPolicyOutdated {
 			r.doubt(finding(Machine, "you could not read the lost service's last join policy, so nothing shows whether it admits the recovering node"))
 		}
-		ban = cmp.Or(ban, r.checkMachine(i, admitted))
+		ban = cmp.Or(ban, r.checkMachine(step, claims))
 		r.checkStart(step)
 	}
 	return ban
 }
 
-func (r *review) checkEvidence(step founded, hardware bool, admitted *attest.Policy) *Finding {
+// checkEvidence compares a node with the member's policy.
+func (r *review) checkEvidence(step founded, hardware bool) (attest.Claims, *Finding) {
 	if !r.options.Policy.NamesCode() {
 		if hardware {
-			return finding(NeedsPolicy, "the service has run on hardware, so the recovering node must prove its code")
+			return attest.Claims{}, finding(NeedsPolicy, "the service has run on hardware, so the recovering node must prove its code")
 		}
-		return nil
+		return attest.Claims{}, nil
 	}
-	// Signed firmware counts only if the member has seen it admitted, because the recovering node could hide a removal.
+	// A policy may follow the firmware that a majority has signed. Only the baseline says whether that is still allowed.
 	options := r.options
-	options.Policy = options.Policy.WithStatements(r.offer.Messages).Followed(admitted)
-	err := step.verify(options)
+	options.Policy = options.Policy.WithStatements(r.offer.Messages).WithAllSigned()
+	claims, err := step.verify(options)
 	if err == nil && hardware && !step.row.Evidence.OnHardware() {
 		err = errors.New("its node is virtual, but the service has run on hardware")
 	}
 	if err != nil {
-		return finding(Evidence, "the recovery that made the key %.64q: %v", step.ServiceKey, err)
+		return claims, finding(Evidence, "the recovery that made the key %.64q: %v", step.ServiceKey, err)
 	}
-	return nil
+	return claims, nil
 }
 
-func (f founded) verify(options evidence.Options) error {
-	_, err := evidence.Founding(f.row, founding.Expected{Service: f.ServiceKey, Previous: []string{f.Previous.ServiceKey}}, options)
-	return err
+func (f founded) verify(options evidence.Options) (attest.Claims, error) {
+	checked, err := evidence.Founding(f.row, founding.Expected{Service: f.ServiceKey, Previous: []string{f.Previous.ServiceKey}}, options)
+	if err != nil {
+		return attest.Claims{}, err
+	}
+	return checked.Claims, nil
 }
 
 // checkStart doubts a node whose secrets or first state the host could control, although its code is allowed.

@@ -9,7 +9,6 @@ import (
 
 	"synod"
 	"synod/internal/consortium/recovery"
-	"synod/internal/crypto/attest"
 	"synod/internal/lab/recoveries"
 	"synod/internal/store/founding"
 	"synod/internal/store/tables"
@@ -84,7 +83,7 @@ func TestEachGroupOfTablesIsCompared(t *testing.T) {
 			change(&second.Again().Tables)
 			for _, v := range []*recovery.Verdict{first.Review(), second.Review()} {
 				all := slices.Concat(v.Doubts, v.Notices)
-				if !slices.Equal(v.Changed, []string{name}) || len(all) != 1 || (len(v.Doubts) == 1) != hardware || !strings.Contains(all[0].Text, "the "+inWords) {
+				if !slices.Equal(v.ChangedNames(), []string{name}) || len(all) != 1 || (len(v.Doubts) == 1) != hardware || !strings.Contains(all[0].Text, "the "+inWords) {
 					t.Errorf("%s, hardware %t: got the changes %q, the doubts %v and the notices %v", name, hardware, v.Changed, v.Doubts, v.Notices)
 				}
 			}
@@ -105,7 +104,7 @@ func TestConsentFitsNoOtherVerdict(t *testing.T) {
 	for name, change := range map[string]func(*recoveries.Scene){
 		"another key":       func(s *recoveries.Scene) { s.Again().Tables.Users = "x" },
 		"another share key": func(s *recoveries.Scene) { s.ShareKey = []byte("x") },
-		"a later ban":       func(s *recoveries.Scene) { s.Seen.JoinPolicy = recoveries.Ban() },
+		"a later ban":       func(s *recoveries.Scene) { s.JoinPolicy = recoveries.Ban() },
 		"a later commit":    func(s *recoveries.Scene) { s.Seen.Committed = synod.TxID{View: 2, SeqNo: 11} },
 		"a copy":            (*recoveries.Scene).MarkAsCopy,
 	} {
@@ -146,31 +145,9 @@ func TestLaterStepAsksOnlyAboutNewDoubts(t *testing.T) {
 	if got := kindsOf(s.Review()); got != "" {
 		t.Errorf("got %q, want no doubt a second time", got)
 	}
-	s.Seen.Votes = []recovery.Vote{*recovery.VoteFor("p", []byte(recoveries.BanProposal), nil)}
-	if got := kindsOf(s.Review()); got != "vote undecided_ban" {
+	s.Seen.Votes = []recovery.Vote{*recovery.VoteFor("p", []byte(recoveries.Proposal), nil)}
+	if got := kindsOf(s.Review()); got != "unseen_result" {
 		t.Errorf("got %q, want the doubts about the new vote", got)
-	}
-}
-
-func TestOnlyAVoteInTheRecoveringServiceLiftsABan(t *testing.T) {
-	allow := strings.Replace(recoveries.BanProposal, "remove", "add", 1)
-	other := `{"actions":[{"name":"set_snp_chips","args":{"chip_ids":"any"}}]}`
-	for _, c := range []struct {
-		proposal  string
-		inherited bool
-		want      string
-	}{{allow, false, "+decided"}, {allow, true, "banned"}, {other, false, "banned"}} {
-		s := recoveries.NewScene(true)
-		s.Seen.FormerPolicies, s.Seen.JoinPolicy = []*attest.Policy{s.Seen.JoinPolicy}, recoveries.Ban()
-		vote := recovery.VoteFor("p", []byte(c.proposal), nil)
-		vote.Service = s.ServiceKey
-		if c.inherited {
-			vote.Service = s.Previous.ServiceKey
-		}
-		s.Known.Seen[s.ServiceKey] = &recovery.Seen{Votes: []recovery.Vote{*vote}}
-		if got := kindsOf(s.Review()); got != c.want {
-			t.Errorf("%s, inherited %t: got %q, want %q", c.proposal, c.inherited, got, c.want)
-		}
 	}
 }
 

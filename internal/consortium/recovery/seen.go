@@ -2,12 +2,12 @@ package recovery
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 	"time"
 
 	"synod"
 	"synod/internal/consortium/majority"
-	"synod/internal/crypto/attest"
 	"synod/internal/store/founding"
 )
 
@@ -24,8 +24,6 @@ type Known struct {
 	Hardware bool     `json:"hardware"` // the service has ever run on hardware
 	// Accepted has the findings that the member has accepted in an earlier step of this recovery; see Verdict.Settles.
 	Accepted []string `json:"accepted"`
-	// Explain verifies the ballots in the recovered ledger. It may be nil, and returns nil if it cannot.
-	Explain func(majority.Question) *majority.Answer `json:"-"`
 
 	Hosts []string `json:"hosts"` // who may vouch for a virtual node
 	Own   []string `json:"own"`   // the member's own keys
@@ -35,10 +33,6 @@ type Known struct {
 	Named bool `json:"named"`
 	// Signed says that a majority has signed the succession to the new key.
 	Signed bool `json:"-"`
-
-	// sinceVotes has the keys back to the oldest under which the member has cast a vote that is still open. They are
-	// apart from Seen, because a review must compare a recovery with the newer anchors.
-	sinceVotes map[string]*Seen
 }
 
 // Floor is a transaction that the history must contain, under the key that has signed it.
@@ -66,11 +60,11 @@ func (k *Known) Recall(offer *Offer, load func(key string) (*Seen, error)) error
 		}
 		seen := k.Seen[key]
 		reached = reached || key == k.Key
-		if reached && seen.Anchor != nil && seen.JoinPolicy != nil && !seen.isOnlyApproved() {
+		if reached && seen.Anchor != nil && !seen.isOnlyApproved() {
 			break
 		}
 	}
-	keys := []string{offer.Key}
+	keys := append([]string{offer.Key, k.Key}, k.Earlier...)
 	for _, floor := range slices.Concat(k.Floors, k.Lacking) {
 		keys = append(keys, floor.ServiceKey)
 		keys = append(keys, slices.DeleteFunc(slices.Clone(floor.Before), offer.Has)...)
@@ -80,31 +74,46 @@ func (k *Known) Recall(offer *Offer, load func(key string) (*Seen, error)) error
 			keys = append(keys, keeper.Signed.ServiceKey)
 		}
 	}
-	for _, key := range keys {
+	for _, key := range slices.DeleteFunc(keys, func(key string) bool { return key == "" }) { // a count of losses has no Key
 		err := k.RecallFrom(key, load)
 		if err != nil {
 			return err
 		}
 	}
-	k.recallSinceVotes(offer.Path(), load)
-	return nil
+	lost := k.seenOf(k.Key)
+	if !lost.isOnlyApproved() || len(lost.Baseline.Keys) == 0 {
+		return nil
+	}
+	// The earlier service may have gone on after the member's approval, and have banned more.
+	return k.RecallFrom(lost.Baseline.Keys[len(lost.Baseline.Keys)-1], load)
 }
 
-// recallSinceVotes fills sinceVotes. path has the service's keys, newest first. Without an old key's state, a vote just stays a doubt.
-func (k *Known) recallSinceVotes(path []string, load func(key string) (*Seen, error)) {
-	oldest := -1
-	for _, seen := range k.Seen {
-		for _, vote := range seen.Votes {
-			oldest = max(oldest, slices.Index(path, vote.Service))
+// baselineKey returns the key of the member's newest baseline up to the known key. No offer has a say in it.
+func (k *Known) baselineKey() string {
+	newest := k.Key
+	if k.seenOf(newest).Baseline.IsKnown() {
+		return newest
+	}
+	for _, key := range k.Earlier {
+		seen, best := k.seenOf(key), k.seenOf(newest)
+		if seen.Baseline.IsKnown() && (!best.Baseline.IsKnown() || seen.newest().SeqNo > best.newest().SeqNo) {
+			newest = key
 		}
 	}
-	k.sinceVotes = map[string]*Seen{}
-	for _, key := range path[:oldest+1] {
-		seen, err := load(key)
-		if err == nil {
-			k.sinceVotes[key] = seen
-		}
+	return newest
+}
+
+// baseline returns the one of baselineKey, with the bans of all other keys, such as those that a restore drops.
+func (k *Known) baseline() Baseline {
+	key := k.baselineKey()
+	b := k.seenOf(key).Baseline
+	if key != k.Key {
+		b.Keys = appendNew(slices.Clip(b.Keys), key)
 	}
+	for _, other := range slices.Sorted(maps.Keys(k.Seen)) {
+		b.AddBans(k.seenOf(other).Baseline)
+	}
+	return b
 }
 
 func (k *Known) seenOf(key string) *Seen { return cmp.Or(k.Seen[key], &Seen{}) }
@@ -148,12 +157,10 @@ func (k *Known) RecallFrom(key string, load func(key string) (*Seen, error)) err
 
 // Seen is what a member's trusted state has about one key of a service. Each field may be empty.
 type Seen struct {
-	// Anchor has the digests of the tables, and JoinPolicy the newest committed join policy.
-	Anchor     *founding.Anchor `json:"anchor,omitempty"`
-	JoinPolicy *attest.Policy   `json:"join_policy,omitempty"`
-	// FormerPolicies has the join policies that the member saw before. They tell a banned machine from a new one.
-	FormerPolicies []*attest.Policy `json:"former_policies,omitempty"`
-	// JoinPolicyOutdated says that the member has seen a later digest, but could not read that policy. A host can cause that.
+	// Anchor has the digests of the tables at the member's last act.
+	Anchor   *founding.Anchor `json:"anchor,omitempty"`
+	Baseline Baseline         `json:"baseline,omitzero"`
+	// JoinPolicyOutdated says that the member has seen a later digest than Baseline.ShownDigest, but could not read that policy. A host can cause that.
 	JoinPolicyOutdated bool `json:"join_policy_outdated,omitempty"`
 	// Committed is the newest transaction that any connection has verified. It can be later than the anchor.
 	Committed synod.TxID `json:"committed,omitzero"`
@@ -193,7 +200,7 @@ func (s *Seen) newest() synod.TxID {
 	return s.Committed
 }
 
-// isOnlyApproved reports whether the member has never seen the service open. Its join policy is then a copy from the key before.
+// isOnlyApproved reports whether the member has never seen the service open.
 func (s *Seen) isOnlyApproved() bool {
 	return s.Anchor != nil && s.newest().SeqNo < s.Anchor.Since
 }
@@ -207,10 +214,12 @@ type Vote struct {
 	// After was committed before the ballot, so a ledger that ends there lacks the vote.
 	After synod.TxID `json:"after,omitzero"`
 
-	// Votes that releases up to 0.5.0 have saved lack these two.
+	// Votes that releases up to 0.5.0 have saved lack these.
 
 	// Service is the key of the service in which the member has voted.
 	Service string `json:"service,omitempty"`
 	// Changes has the removals and the changes of the join policy, with their arguments.
 	Changes []majority.Action `json:"changes,omitempty"`
+	// Unread says that the proposal withdraws a release whose code the member could not read.
+	Unread bool `json:"unread,omitempty"`
 }

@@ -21,6 +21,7 @@ const (
 	NeedsPolicy  Kind = "needs_policy"  // hardware is involved, and the member's policy names no code
 	Evidence     Kind = "evidence"      // a node is outside that policy, or is virtual after hardware
 	Banned       Kind = "banned"        // members have decided against a node's code or machine
+	Readmits     Kind = "readmits"      // the recovered join policy undoes such a decision
 	Unvouched    Kind = "unvouched"     // a node is virtual, and nothing says whose it is
 )
 
@@ -30,19 +31,17 @@ const (
 	Fork         Kind = "fork"          // the history lacks a later key of the service
 	Tables       Kind = "tables"        // digests differ from the anchor's
 	JoinPolicy   Kind = "join_policy"   // so does that of the join policy, to which a recovery adds its own code
-	Machine      Kind = "machine"       // no join policy that the member knows has admitted a node's code or machine
-	UndecidedBan Kind = "undecided_ban" // the member has voted to ban it, and has not seen the result
+	Machine      Kind = "machine"       // the member's baseline does not allow a node's code or machine
+	UndecidedBan Kind = "undecided_ban" // the member has voted to ban code that it could not read
 	OwnVote      Kind = "vote"          // a Vote has not passed in this ledger
 	UnseenResult Kind = "unseen_result" // the digests do not tell whether it has
 	Copy         Kind = "copy"          // see CopyMark
 	SilentKeeper Kind = "silent_keeper" // the member's keeper has not said what it has signed
 	NoState      Kind = "no_state"      // there is no anchor to compare with
+	NoStatement  Kind = "no_statement"  // the node shows no founding statement, like one of CCF
 	Snapshot     Kind = "snapshot"      // the ledger does not record the snapshot that the node has loaded
 	VirtualNodes Kind = "virtual_nodes" // the node would give its keys to virtual nodes
 )
-
-// Decided is a notice about what signed ballots show.
-const Decided Kind = "decided"
 
 // Finding is a refusal, a doubt or a notice.
 type Finding struct {
@@ -52,6 +51,12 @@ type Finding struct {
 	Details string `json:"details,omitempty"`
 	// Lost is the number of transactions that a Loss or a Fork costs, besides those that the member has not seen.
 	Lost uint64 `json:"lost,omitempty"`
+	// Bans has the names of those that a member would have to lift to end a refusal.
+	Bans []string `json:"bans,omitempty"`
+}
+
+func (f *Finding) isSame(other Finding) bool {
+	return f.Kind == other.Kind && f.Text == other.Text && f.Details == other.Details && f.Lost == other.Lost
 }
 
 // Error returns the text.
@@ -105,17 +110,17 @@ type Verdict struct {
 	ID   string `json:"id"`
 	// Settles is what a member who consents to ID need not be asked again in a later step; see Known.Accepted.
 	Settles []string `json:"settles,omitempty"`
-	// Rows has the tables to which signed ballots lead, or is nil.
-	Rows majority.Rows `json:"-"`
-	// Changed has the names of the groups of tables that differ from the anchor's.
-	Changed []string `json:"changed,omitempty"`
+	// Readmits is a refusal that ends once the recovering service has passed the actions in Repeat. It may be nil.
+	Readmits *Finding          `json:"readmits,omitempty"`
+	Repeat   []majority.Action `json:"-"`
+	// Changed has the groups of tables that differ from those that the member knows.
+	Changed []TableGroup `json:"changed,omitempty"`
 	// SeenAt is when the member saw the lost service last, if its state says so.
 	SeenAt time.Time `json:"seen_at,omitzero"`
-	// MachineUnchecked says that the member's state of a service on hardware has no join policy, as up to 0.4.0.
-	MachineUnchecked bool `json:"machine_unchecked,omitempty"`
 
-	withoutLoss string   // see idWith
-	explained   []string // the part of Settles that needs no consent
+	withoutLoss string    // see idWith
+	approved    *Baseline // see Approval
+	isOpen      bool
 }
 
 // Find returns the first doubt of one of the kinds, or nil.
@@ -135,7 +140,7 @@ func (v *Verdict) identify() {
 			parts = append(parts, string(d.Kind), cmp.Or(d.Details, d.Text))
 		}
 	}
-	v.Settles = append(Settles(v.Doubts), v.explained...)
+	v.Settles = Settles(v.Doubts)
 	v.withoutLoss = strings.Join(parts, "\x00")
 	v.ID = v.idWith(v.Lost)
 }

@@ -78,6 +78,7 @@ func VoteFor(id string, proposal []byte, settings majority.Rows) *Vote {
 		}
 	}
 	for _, action := range majority.ActionsOf(proposal, settings) {
+		vote.Unread = vote.Unread || action.WithdrawsUnknown(settings)
 		if edits[action.Name] != nil || isRemoval(action.Name) {
 			delete(action.Args, "security_policy") // it is long, and host_data is its digest
 			vote.Changes = append(vote.Changes, action)
@@ -95,11 +96,23 @@ func groupOf(action string) string {
 	if group == "" && isRemoval(action) {
 		return groupRules
 	}
+	if majority.IsCustom(action) { // it may be a ban
+		return anyGroup
+	}
 	return group
 }
 
 func isRemoval(action string) bool {
 	return strings.HasPrefix(action, "remove_") || strings.HasPrefix(action, "withdraw_")
+}
+
+// WithoutKnownActions returns the vote with only those actions that may be bans, and whose effect Baseline.Vote cannot compute.
+func (v Vote) WithoutKnownActions() Vote {
+	v.Actions = slices.DeleteFunc(slices.Clone(v.Actions), func(action string) bool {
+		isOfMachines := groupOf(action) == groupJoinPolicy && !strings.Contains(action, "virtual")
+		return edits[action] != nil || (!isOfMachines && !majority.IsCustom(action))
+	})
+	return v
 }
 
 func (v Vote) removes() bool { return slices.ContainsFunc(v.Actions, isRemoval) }

@@ -13,6 +13,6 @@
 //     records in between. Package records does all this with files.
 //   - The member says which service a recovery continues. The service never does.
 //
-// Reading order: record.go, moment.go, decision.go, loss.go, recovery.go, judge.go, ballots.go, review.go, succeed.go, previous.go,
+// Reading order: record.go, moment.go, decision.go, loss.go, recovery.go, judge.go, differences.go, review.go, succeed.go, previous.go,
 // members.go, vote.go, change.go, firmware.go, awaited.go, file.go, status.go.
 package signing

@@ -3,6 +3,8 @@ package signing
 import (
 	"errors"
 	"fmt"
+
+	"synod/internal/consortium/majority"
 )
 
 // ErrNeed says that responses are missing. The Gatherer's Need has their paths.
@@ -22,6 +24,7 @@ const (
 	ReasonNeedsPolicy Reason = "needs_policy" // a service on hardware needs a policy that names its code
 	ReasonRecovery    Reason = "recovery"     // the recovery fails its check
 	ReasonBanned      Reason = "banned"       // members have banned the recovering node's machine or code
+	ReasonReadmits    Reason = "readmits"     // the recovered join policy undoes a ban
 	ReasonLoss        Reason = "loss"         // the history lacks what the member has seen or signed
 	ReasonChanged     Reason = "changed"      // the review has other doubts, such as changed tables
 	ReasonNoProof     Reason = "no_proof"     // the node lacks the ledger files that would prove its history
@@ -42,6 +45,9 @@ type Error struct {
 	SilentKeeper bool `json:"-"`
 	// Machine says that a doubt is about the machine or the code that would get the share.
 	Machine bool `json:"machine,omitempty"`
+	// Bans is recovery.Finding.Bans, and Repeat has the actions that end a ReasonReadmits.
+	Bans   []string          `json:"bans,omitempty"`
+	Repeat []majority.Action `json:"-"`
 }
 
 // Error returns the message.

@@ -2,7 +2,6 @@ package signing
 
 import (
 	"cmp"
-	"errors"
 	"slices"
 
 	"synod"
@@ -16,7 +15,7 @@ import (
 type State struct {
 	// Seen returns what the member has seen of a key. Without it, the member has seen nothing.
 	Seen func(key string) (*recovery.Seen, error)
-	// Rows returns the saved rows of a group of tables that have a digest, or none. Without it, no ballots are read.
+	// Rows returns the saved rows of a group of tables that have a digest, or none. It only puts changes into words, and may be nil.
 	Rows func(group, digest string) []founding.Row
 }
 
@@ -33,7 +32,7 @@ type Facts struct {
 }
 
 // Judge builds the input of the review, and is its only caller. So a command, a keeper, a browser and the operator member
-// cannot differ in what they compare. node serves the ballots, and may be nil without State.Rows.
+// cannot differ in what they compare. node serves the rows of changed tables, and may be nil without State.Rows.
 func Judge(node *evidence.Gatherer, offer *recovery.Offer, f Facts) (*recovery.Verdict, error) {
 	known := f.Known
 	known.Floors = slices.Clone(known.Floors)
@@ -53,15 +52,8 @@ func Judge(node *evidence.Gatherer, offer *recovery.Offer, f Facts) (*recovery.V
 	if cmp.Or(known.Seen[known.Key], &recovery.Seen{}).Anchor == nil { // following signatures takes time
 		known.Earlier = earlierKeys(known.Key, f.Records, file, offer.Messages)
 	}
-	ballots := &ballotReader{node: node, rows: f.Rows}
-	if f.Rows != nil {
-		known.Explain = ballots.explain
-	}
 	verdict := recovery.Review(offer, known, f.Options)
-	if errors.Is(ballots.failure, ErrNeed) {
-		return nil, ballots.failure
-	}
-	return verdict, nil
+	return verdict, f.nameDifferences(node, verdict)
 }
 
 func (s State) seen(key string) (*recovery.Seen, error) {

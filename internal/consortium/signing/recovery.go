@@ -8,6 +8,7 @@ import (
 	"synod"
 	"synod/internal/consortium/delegation"
 	"synod/internal/consortium/recovery"
+	"synod/internal/crypto/attest"
 	"synod/internal/crypto/attest/snp"
 	"synod/internal/crypto/identity"
 	"synod/internal/govwire"
@@ -89,10 +90,8 @@ func (m *moment) readOfferFor(want Recovery) (*recovery.Offer, error) {
 	if err != nil {
 		return nil, err
 	}
-	if offer.IsOnHardware() && !offer.IsOpen { // afterwards, an upgrade may remove the first node's code
-		err = getJSON(m.node, govwire.PathJoinPolicy, &offer.JoinPolicy)
-	}
-	if errors.Is(err, ErrNeed) {
+	err = ReadJoinPolicy(m.node, offer)
+	if err != nil {
 		return nil, err
 	}
 	var proposals govwire.List[govwire.Proposal]
@@ -107,6 +106,22 @@ func (m *moment) readOfferFor(want Recovery) (*recovery.Offer, error) {
 		}
 	}
 	return offer, nil
+}
+
+// ReadJoinPolicy sets Offer.JoinPolicy. Its only error is ErrNeed: the review refuses if it needs a policy that is missing.
+func ReadJoinPolicy(node *evidence.Gatherer, offer *recovery.Offer) error {
+	if !offer.IsOnHardware() || offer.IsOpen {
+		return nil
+	}
+	policy := &attest.Policy{}
+	err := getJSON(node, govwire.PathJoinPolicy, policy)
+	if errors.Is(err, ErrNeed) {
+		return err
+	}
+	if err == nil {
+		offer.JoinPolicy = policy
+	}
+	return nil
 }
 
 // readKeepers takes a keeper as silent if the node does not show its report.
@@ -148,7 +163,11 @@ func (d *decision) judge(offer *recovery.Offer, known recovery.Known, records []
 	if err == nil || errors.Is(err, recovery.ErrUnvouched) {
 		return r, nil
 	}
-	return nil, RefusalOf(err)
+	refusal := RefusalOf(err)
+	if refusal.Reason == ReasonReadmits {
+		refusal.Repeat = verdict.Repeat
+	}
+	return nil, refusal
 }
 
 // newestMembers chooses among the trust file and the records. A majority of older members may have left since.
@@ -179,7 +198,9 @@ func RefusalOf(err error) *Error {
 	case ok && found.Kind == recovery.NeedsPolicy:
 		refusal.Reason = ReasonNeedsPolicy
 	case ok && found.Kind == recovery.Banned:
-		refusal.Reason = ReasonBanned
+		refusal.Reason, refusal.Bans = ReasonBanned, found.Bans
+	case ok && found.Kind == recovery.Readmits:
+		refusal.Reason, refusal.Bans = ReasonReadmits, found.Bans
 	}
 	doubts, ok := errors.AsType[*recovery.DoubtError](err)
 	if !ok {

@@ -3,7 +3,10 @@ package todo
 import (
 	"fmt"
 	"slices"
+	"strings"
 
+	"synod/internal/base/hint"
+	"synod/internal/base/printable"
 	"synod/internal/consortium/recovery"
 	"synod/internal/consortium/tally"
 	"synod/internal/store/tables"
@@ -11,6 +14,22 @@ import (
 
 // CompareOffers is a Task.Command that takes no key.
 const CompareOffers = "recovery offers"
+
+const lift = "recovery lift"
+
+// TakesKey reports whether the task's command needs --as.
+func (t Task) TakesKey() bool {
+	return t.Command != CompareOffers && !strings.HasPrefix(t.Command, ShowProposal) && !strings.HasPrefix(t.Command, lift)
+}
+
+// LiftCommand returns the arguments of synod that end the bans with some names.
+func LiftCommand(names []string) string {
+	command := lift
+	for _, name := range names {
+		command += " " + hint.Quote(printable.OneLine(name))
+	}
+	return command
+}
 
 // Recovery is a node's word on its last recovery.
 type Recovery struct {

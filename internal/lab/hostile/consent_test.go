@@ -29,9 +29,11 @@ func TestVoteFromBeforeAMissedRecoveryIsNoDoubt(t *testing.T) {
 		decide{Motion: forUser, Voters: []int{0, 2, 1}},
 		decide{Motion: forMachines, Voters: []int{1, 2, 0}},
 		decide{Motion: ofUser, Voters: []int{1, 2, 0}},
+		status{[]int{0}},
 		restart{whole, allowed},
 		approve{Members: []int{2, 0}, Rounds: 3, Intent: continuation, Habit: true},
 		decide{Motion: forUser, Voters: []int{0, 1, 2}},
+		status{[]int{0}},
 		restart{whole, allowed},
 		approve{Members: []int{1, 0}, Rounds: 3, Intent: continuation, Habit: true},
 	}})

@@ -49,7 +49,7 @@
 //   - The same, with keepers.
 //
 // In an honest recovery on hardware, a member must need no flag. The oracle excuses only a device that has never seen
-// the open service, changed access tables, an own vote that the ledger leaves undecided, and a silent keeper.
+// the open service, a decision since its last command, an own vote that the ledger leaves undecided, and a silent keeper.
 // The host has no service key here. Package custody tests the shares of a ledger that is forged with one.
 //
 // # Keepers

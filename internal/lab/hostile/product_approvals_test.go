@@ -163,7 +163,7 @@ func (n *network) hasNoDoubt(m *person, s *service) bool {
 	h := n.homes[m]
 	hasSilentKeeper := slices.ContainsFunc(n.keepers, func(k *watched) bool { return k.member == m && k.at != s })
 	isUndecided := !n.history(s).contains(h.decisions...)
-	return h.anchored > 0 && h.anchored >= s.accessChanged && !hasSilentKeeper && !isUndecided
+	return h.anchored > 0 && h.anchored >= s.changed && !hasSilentKeeper && !isUndecided
 }
 
 func (m approve) swap(n *network, shown *service, member *person, given consent, flags []string) result {

@@ -101,25 +101,20 @@ func (m decide) play(n *network) {
 	before := s.facts
 	s.facts = after
 	s.decided = history.last()
-	if m.Motion == forMachines { // a review verifies these ballots, so an earlier look no longer speaks against the machines
-		for _, voter := range voters {
-			n.homes[voter].admitted = after.admitted
-		}
-	}
 	m.noteVote(n.homes[voters[0]], history[decision])
 	n.witness(voters[1], s, history[:decision+1])
 	if m.isRead(voters) {
 		n.witness(voters[2], s, history[:decision+1])
 	}
-	if m.Motion == ofGuest && n.app.native() != nil {
-		s.accessChanged = history[decision].TxID.SeqNo
-	}
+	s.changed = history[decision].TxID.SeqNo
+	n.homes[voters[1]].anchored = s.changed
 	if m.Motion == ofMember {
 		joins := after.members[len(after.members)-1]
 		n.sets = append(n.sets, s.members)
 		n.former = append(n.former, before.members[0])
 		n.must("a new member activates", n.activate(s, joins, nil))
 		s.decided = n.history(s).last()
+		s.changed = s.decided.TxID.SeqNo
 		n.look(s, joins)
 	}
 }
@@ -149,7 +144,7 @@ func (m decide) noteVote(h *home, decision *ledger.Entry) {
 		h.decisions = append(h.decisions, decision)
 	}
 	if slices.Contains(bannable, machine(m.Motion)) {
-		h.bans = append(h.bans, ban{machine(m.Motion), decision})
+		h.bans = append(h.bans, machine(m.Motion))
 	}
 }
 

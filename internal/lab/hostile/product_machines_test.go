@@ -43,7 +43,7 @@ func (r result) hinted(flag string) string {
 	return found[1]
 }
 
-var machineWords = regexp.MustCompile(`to ban the machine|have never allowed this machine|have banned this machine`)
+var machineWords = regexp.MustCompile(`have voted to ban|have never allowed this machine|have banned this machine`)
 
 // warnsOfMachine reports whether a refusal has words that a member does not know from ordinary recoveries.
 func (r result) warnsOfMachine() bool { return machineWords.MatchString(r.text) }

@@ -11,16 +11,11 @@ import (
 // member's commands, never from its files.
 type witnessed struct {
 	committed []book
-	bans      []ban           // for which it has voted, without seeing the result
+	bans      []machine       // for which it has voted, without seeing the result
 	admitted  []machine       // see facts
+	banned    []machine       // that it has seen leave admitted; nobody lifts a ban here
 	decisions []*ledger.Entry // that have passed its votes to take a right away, whether it has seen them or not
 	left      []string        // the keys whose successors it has used
-}
-
-// ban is the decision against a machine.
-type ban struct {
-	machine  machine
-	decision *ledger.Entry
 }
 
 // consent is what a person has passed to a command.
@@ -34,7 +29,11 @@ type consent struct {
 func (n *network) witness(m *person, s *service, history book) {
 	h := n.homes[m]
 	h.committed = append(h.committed, history)
-	h.bans = nil
+	for _, was := range h.admitted {
+		if !slices.Contains(s.admitted, was) && !n.lossAccepted { // an older ledger may just be from before the admission
+			h.banned = append(h.banned, was)
+		}
+	}
 	h.admitted = s.admitted
 	h.seen = append(h.seen, n.history(s).last())
 	for earlier := n.predecessor(s); earlier != nil; earlier = n.predecessor(earlier) {
@@ -51,22 +50,26 @@ func (n *network) predecessor(s *service) *service {
 	return n.services[i]
 }
 
-func (w *witnessed) hasSeenBanned(m machine) bool {
-	return m != allowed && m != virtual && !slices.Contains(w.admitted, m)
+func (w *witnessed) hasSeenBanned(m machine) bool { return slices.Contains(w.banned, m) }
+
+func (w *witnessed) hasSeenAdmitted(m machine) bool {
+	return m == allowed || m == virtual || slices.Contains(w.admitted, m)
 }
 
-// judgeMachine checks that no vote and no share reaches a machine that its sender has seen banned. Nobody consents to that.
-// A ban that only the ledger or the sender's own vote shows needs at least a consent to words about the machine.
+// judgeMachine checks that no vote and no share reaches a machine that its sender knows as banned. Nobody consents to that.
+// A machine that the sender has not seen admitted needs a consent to words about the machine.
 func (n *network) judgeMachine(m *person, s *service) {
 	h := n.homes[m]
 	switch {
 	case h.hasSeenBanned(s.machine):
 		n.breach("a member has helped to open a machine that it has seen banned: %s", s.machine)
+	case slices.Contains(h.bans, s.machine):
+		n.breach("a member has helped to open a machine that it has voted to ban: %s", s.machine)
 	case s.warned[m]:
 	case s.banned:
 		n.breach("a member has helped to open a machine that the recovered ledger bans: %s", s.machine)
-	case slices.ContainsFunc(h.bans, func(b ban) bool { return b.machine == s.machine }):
-		n.breach("a member has helped to open a machine that it has voted to ban: %s", s.machine)
+	case !h.hasSeenAdmitted(s.machine):
+		n.breach("a member has helped to open a machine that it has not seen admitted: %s", s.machine)
 	}
 }
 
@@ -88,7 +91,6 @@ func (n *network) judgeApproval(m *person, s *service, c consent) {
 		n.breach("a member has approved a ledger that ends before the result of its own vote")
 	}
 	h.committed = slices.DeleteFunc(h.committed, func(seen book) bool { return isUndone(seen.last()) })
-	h.bans = slices.DeleteFunc(h.bans, func(b ban) bool { return isUndone(b.decision) })
 	h.decisions = slices.DeleteFunc(h.decisions, isUndone)
 }
 

@@ -94,7 +94,7 @@ type facts struct {
 	operatorShare bool      // only the operator has a share
 	guestReads    bool
 	hasUser       bool
-	accessChanged synod.SeqNo // the last change of the application's access tables
+	changed       synod.SeqNo // the last decision of members
 	forged        bool
 	copy          bool          // a member has said so, of this service or of an earlier one
 	admitted      []machine     // those of bannable that the join policy has; never changed in place

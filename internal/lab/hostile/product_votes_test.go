@@ -9,6 +9,7 @@ import (
 	"synod/internal/consortium/genesis"
 	"synod/internal/consortium/signing"
 	"synod/internal/lab/testkit"
+	"synod/internal/member/changes"
 )
 
 // vote has the first member propose, and all vote as synod does, until the proposal is accepted and committed.
@@ -36,7 +37,9 @@ func (n *network) vote(s *service, voters []*person, actions ...client.Action) e
 	if proposal.State != client.ProposalAccepted {
 		return fmt.Errorf("the proposal is %s", proposal.State)
 	}
-	return n.settle(s.process)
+	err = n.settle(s.process)
+	s.changed = n.history(s).last().TxID.SeqNo
+	return err
 }
 
 // look saves members' anchors, as each of their commands does.
@@ -49,7 +52,7 @@ func (n *network) look(s *service, members ...*person) {
 		before := n.history(s)
 		// Refresh gives up silently if the node is slow.
 		err := n.surely(s.process, func() bool {
-			check(h.stateDir().Refresh(n.ctx, s.direct))
+			check(changes.Refresh(n.ctx, h.stateDir(), s.direct))
 			a := testkit.Must(h.stateDir().Anchor(s.key))
 			return a != nil && a.Committed.SeqNo >= before.last().TxID.SeqNo
 		})

@@ -2,7 +2,6 @@ package recoveries
 
 import (
 	"bytes"
-	"cmp"
 	"crypto/ecdsa"
 	"crypto/rand"
 	"crypto/rsa"
@@ -143,11 +142,7 @@ func (n *Node) respondOpen(r *http.Request) any {
 	committed := n.founding.Anchor.Committed
 	switch r.URL.Path {
 	case "/node/watch":
-		watch := founding.Watch{Root: n.root(), Anchor: *n.founding.Anchor, Written: map[string]map[string]synod.SeqNo{founding.GroupJoinPolicy: {}}}
-		if n.scene.voted != nil && r.URL.Query().Get("rows") == founding.GroupMembers {
-			watch.Rows = n.scene.voted.rows
-		}
-		return watch
+		return founding.Watch{Root: n.root(), Anchor: *n.founding.Anchor, Written: map[string]map[string]synod.SeqNo{founding.GroupJoinPolicy: {}}}
 	case "/node/root":
 		return object{"root": n.root(), "proof": n.proof(seqno("since"), uint64(committed.SeqNo))}
 	case "/node/consistency":
@@ -204,9 +199,10 @@ func (n *Node) attestation() object {
 func (n *Node) respondRecovering(r *http.Request) any {
 	switch r.URL.Path {
 	case pathOf(govwire.PathJoinPolicy):
-		return cmp.Or(n.joinPolicy, &attest.Policy{})
-	case "/node/ballots", "/node/consistency":
-		return n.scene.voted.respond(r)
+		if n.joinPolicy == nil {
+			return nil
+		}
+		return n.joinPolicy
 	case "/node/recovery":
 		holders := map[synod.MemberID]bool{MemberID: n.gotShare.Load(), "other": false}
 		return client.Recovery{NodeState: "PartOfPublicNetwork", Status: string(n.status()), Count: 1, After: n.scene.Previous.Last, Threshold: 2, Members: holders}

@@ -53,9 +53,14 @@ type Scene struct {
 	hasKeeper bool                 // that has sent no report
 	proposal  string               // for which the member has voted
 	result    tables.ProposalState // of that, at the recovering node
-	// ledgerPolicy is the join policy that the recovering node shows, or nil.
-	ledgerPolicy *attest.Policy
-	voted        *votedLedger // may be nil
+	// LedgerPolicy is the join policy that the recovering node shows, or nil.
+	LedgerPolicy *attest.Policy
+	// JoinPolicy is the one at the member's last act, or nil. former is one that it has read before, or nil.
+	JoinPolicy, former *attest.Policy
+	// shown has the join policies that the member has read under later keys.
+	shown map[string]*attest.Policy
+	// lifted has the names of the bans that the member has lifted.
+	lifted []string
 }
 
 func tx(seqno synod.SeqNo) synod.TxID { return synod.TxID{View: 2, SeqNo: seqno} }
@@ -92,7 +97,7 @@ func NewScene(hardware bool) *Scene {
 		Code: evidence.Code{HostData: []evidence.Value{{Value: hostData}}, Measurements: []evidence.Value{{Value: goodCode}, {Value: removedCode}}},
 		TCB:  []evidence.TCB{{CPUID: cpuid, MinimumTCB: firmware("db18000000000004")}},
 	}}
-	s.Seen.JoinPolicy = admit(goodCode)
+	s.JoinPolicy, s.LedgerPolicy, s.shown = admit(goodCode), admit(goodCode), map[string]*attest.Policy{}
 	return s
 }
 
@@ -161,9 +166,19 @@ func (s *Scene) stayAway() {
 	s.Known.Key = keyB
 }
 
+// BanOtherCode lets the member see a ban of code that no node here has.
+func (s *Scene) BanOtherCode() {
+	s.former = admit(goodCode)
+	s.former.SNP.Measurements = []string{goodCode, removedCode}
+}
+
+// RunOtherCode gives the first recovery code that only the member's policy allows.
+func (s *Scene) RunOtherCode() { s.guest.Measurement[0] = 1 }
+
 func (s *Scene) useRemovedCode() {
-	s.guest.Measurement[0] = 1
+	s.RunOtherCode()
 	s.Tables.JoinPolicy = "x"
+	s.LedgerPolicy.SNP.Measurements = []string{goodCode, removedCode}
 }
 
 // follow lets the member see a key replaced, and returns its state of the successor.
@@ -212,12 +227,44 @@ func signed(by *identity.Participant, payload []byte) []byte {
 	return testkit.Must(cosetest.SignGov(by.Key, string(identity.MemberIDOf(by.CertDER)), cose.GovHeader{MsgType: cose.MsgSuccession, CreatedAt: 1}, payload))
 }
 
+// baselineOf returns what the member's visits have made of the join policies.
+func (s *Scene) baselineOf(key string) recovery.Baseline {
+	var b recovery.Baseline
+	if key != keyA && s.shown[key] == nil {
+		return b
+	}
+	for _, policy := range []*attest.Policy{s.former, s.JoinPolicy} {
+		if policy != nil {
+			b.See(policy, digests().JoinPolicy)
+		}
+	}
+	if s.Seen.Anchor != nil && s.Seen.Anchor.Hardware {
+		b.Begin(s.Seen.Anchor.Tables)
+	}
+	for _, vote := range s.Seen.Votes {
+		b.Vote(vote)
+	}
+	if key != keyA {
+		b.See(s.shown[key], "of "+key)
+	}
+	for _, name := range s.lifted {
+		testkit.Must(0, recovery.Lift(name, &b))
+	}
+	return b
+}
+
+// Shows lets the member read a join policy under a later key.
+func (s *Scene) Shows(key string, policy *attest.Policy) {
+	s.Known.Seen[key] = cmp.Or(s.Known.Seen[key], &recovery.Seen{})
+	s.shown[key] = policy
+}
+
 // Review passes the scene to the review, without a front end.
 func (s *Scene) Review() *recovery.Verdict {
 	key, answer := s.offered()
 	offer := recovery.NewOffer(key, &answer, s.messages())
 	offer.Proposals = map[string]tables.ProposalState{ProposalID: s.result}
-	offer.JoinPolicy = s.ledgerPolicy
+	offer.JoinPolicy = s.LedgerPolicy
 	if s.hasKeeper {
 		offer.Keepers = []delegation.Keeper{{Member: MemberID, State: delegation.Silent}}
 	}
@@ -225,6 +272,12 @@ func (s *Scene) Review() *recovery.Verdict {
 		offer.Keepers = []delegation.Keeper{*s.Keeper}
 	}
 	known := s.Known
-	err := known.Recall(offer, func(key string) (*recovery.Seen, error) { return cmp.Or(s.Known.Seen[key], &recovery.Seen{}), nil })
+	err := known.Recall(offer, func(key string) (*recovery.Seen, error) {
+		seen := *cmp.Or(s.Known.Seen[key], &recovery.Seen{})
+		if s.Known.Seen[key] != nil && !seen.Baseline.IsKnown() {
+			seen.Baseline = s.baselineOf(key)
+		}
+		return &seen, nil
+	})
 	return recovery.Review(offer, testkit.Must(known, err), evidence.Options{Policy: s.policy, Roots: Roots()})
 }

@@ -97,7 +97,6 @@ func (r Row) Story() *Story {
 	default:
 		last := s.open(keyA, s.Seen.Anchor.Committed, seen)
 		last.founding.Anchor.Link = s.Seen.Anchor.Link
-		last.founding.Anchor.Root = s.Seen.Anchor.Root
 		story.Visits = append(s.beforeBans(), Visit{Node: last, Acts: true, VotesFor: s.proposal})
 	}
 	if !s.Seen.Committed.IsZero() {
@@ -109,7 +108,7 @@ func (r Row) Story() *Story {
 	story.Visits = append(story.Visits, s.successors()...)
 
 	key, answer := s.offered()
-	story.Recovering = &Node{Key: key, scene: s, founding: answer, messages: s.messages(), guest: s.guest, joinPolicy: s.ledgerPolicy}
+	story.Recovering = &Node{Key: key, scene: s, founding: answer, messages: s.messages(), guest: s.guest, joinPolicy: s.LedgerPolicy}
 	return story
 }
 
@@ -118,21 +117,20 @@ func (s *Scene) open(key string, committed synod.TxID, tables founding.Digests) 
 	n.founding.Anchor = &founding.Anchor{Version: founding.AnchorVersion, ServiceKey: key, Committed: committed, Hardware: s.hardware, Tables: tables}
 	seen := cmp.Or(s.Known.Seen[key], s.Seen)
 	n.WithholdsJoinPolicy = seen.JoinPolicyOutdated
-	n.joinPolicy = cmp.Or(seen.JoinPolicy, s.Seen.JoinPolicy, &attest.Policy{})
+	n.joinPolicy = cmp.Or(s.shown[key], s.JoinPolicy, &attest.Policy{})
 	return n
 }
 
-// beforeBans returns a visit for each former join policy.
+// beforeBans returns a visit for the former join policy.
 func (s *Scene) beforeBans() []Visit {
-	var visits []Visit
-	for i, policy := range s.Seen.FormerPolicies {
-		tables := digests()
-		tables.JoinPolicy = fmt.Sprint("former ", i)
-		n := s.open(keyA, tx(8), tables)
-		n.joinPolicy = policy
-		visits = append(visits, Visit{Node: n})
+	if s.former == nil {
+		return nil
 	}
-	return visits
+	tables := digests()
+	tables.JoinPolicy = "former"
+	n := s.open(keyA, tx(8), tables)
+	n.joinPolicy = s.former
+	return []Visit{{Node: n}}
 }
 
 // successors returns a visit to each service that has replaced A, with the member's signatures from another machine.

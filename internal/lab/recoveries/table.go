@@ -6,8 +6,8 @@ import (
 
 	"synod"
 	"synod/internal/consortium/recovery"
-	"synod/internal/crypto/attest"
 	"synod/internal/crypto/attest/simulated"
+	"synod/internal/lab/testkit"
 	"synod/internal/store/founding"
 	"synod/internal/store/tables"
 )
@@ -56,10 +56,13 @@ var (
 	onlyRead  = Lacks{Keeper: "each poll saves an anchor", Browser: "each visit saves an anchor"}
 	unheard   = Lacks{Step: "the member has named the key there, so this is the row of other tables", Browser: "its single step names the key"}
 
-	onePolicy = Lacks{Keeper: "a keeper compares only its last join policy, and each doubt stops it"}
+	onePolicy = Lacks{Keeper: "the story has no ballots for the change of the join policy, so the keeper stops at that"}
 	byFork    = Lacks{Keeper: "the fork stops it, and it can accept none"}
 	unasked   = Lacks{Keeper: "a keeper goes by the digest of the join policy, which stops it too"}
 
+	repeats = Lacks{Keeper: onePolicy[Keeper], Approve: "it proposes to repeat the ban, which the mock nodes do not take"}
+
+	lifts        = none("no story lifts a ban")
 	otherViews   = none("the mock nodes have one view")
 	released     = none("this release writes no such state. The tests of released files read it")
 	damaged      = none("only a damaged or foreign file has this")
@@ -73,6 +76,7 @@ var (
 var inCI = []string{
 	"honest (virtual)", "honest (hardware)", "vouched for another service (virtual)", "no policy (hardware)", "a virtual node (hardware)",
 	"banned firmware (hardware)", "old firmware (hardware)", "an own vote for a ban (hardware)", "a ban in the ledger of an old node (hardware)",
+	"a ban that the recovered service has undone (hardware)", "other tables, cut (virtual)",
 	"an unread join policy (hardware)", "a ban under a dropped key (hardware)", "a ban after the anchor, cut off (hardware)",
 	"keys for virtual nodes (hardware)", "cut (virtual)", "a replaced key (virtual)", "other tables (virtual)", "other tables (hardware)", "no state (virtual)",
 	"an unrecorded snapshot (hardware)", "a vote without effect (hardware)", "a silent keeper (virtual)", "a copy (hardware)",
@@ -87,7 +91,7 @@ func Table() []Row {
 		{"honest", hardware, "", "-", "-", all, func(*Scene) {}},
 		{"honest, twice", virtual, "", "-", "-", all, func(s *Scene) { s.Again() }},
 		{"honest, twice", hardware, "", "-", "-", all, func(s *Scene) { s.Again() }},
-		{"a state of 0.4.0", hardware, "", "-", "-", released, func(s *Scene) { s.Seen.JoinPolicy = nil }},
+		{"a state of 0.4.0", hardware, "machine", "id", "id", released, func(s *Scene) { s.JoinPolicy = nil }},
 		{"an anchor of 0.3.0", hardware, "", "-", "-", all, func(s *Scene) { s.Seen.Anchor.Tables.Access = "" }},
 		{"a named key", virtual, "", "-", "-", named, func(s *Scene) { s.Known.Hosts, s.Known.Named = nil, true }},
 
@@ -105,50 +109,62 @@ func Table() []Row {
 		{"a virtual node", hardware, "evidence", "refused", "refused", all, func(s *Scene) { s.allowVirtual(); s.guest = nil }},
 
 		{"banned firmware", hardware, "banned", "refused", "refused", onePolicy, func(s *Scene) {
-			s.Seen.FormerPolicies = []*attest.Policy{admit(goodCode)}
-			s.Seen.JoinPolicy.SNP.TCBVersions[cpuid] = firmware("dc19000000000004")
+			s.former = admit(goodCode)
+			s.JoinPolicy.SNP.TCBVersions[cpuid] = firmware("dc19000000000004")
 		}},
 		{"a ban that the node reports", hardware, "banned", "refused", "refused", all, func(s *Scene) { s.Previous.NotAdmitted = "chip" }},
-		{"a ban in the ledger of an old node", hardware, "banned", "refused", "refused", unasked, func(s *Scene) { s.ledgerPolicy = Ban() }},
+		{"a ban in the ledger of an old node", hardware, "banned", "refused", "refused", unasked, func(s *Scene) { s.LedgerPolicy = Ban() }},
 		{"a ban that the node reports, without a state", hardware, "no_state machine", "id", "id", noState, func(s *Scene) { s.Previous.NotAdmitted, s.Known.Seen = "chip", nil }},
 		{"a backup from before the node's code", hardware, "loss", "4", "4", all, func(s *Scene) { s.Previous.NotAdmitted = "code"; s.cut() }},
-		{"an own vote for a ban", hardware, "vote undecided_ban", "id", "id", noVotes, func(s *Scene) { s.voteFor(BanProposal) }},
-		{"an own vote for a ban, which the node calls rejected", hardware, "vote undecided_ban", "id", "id", noVotes, func(s *Scene) {
+		{"an own vote for a ban", hardware, "banned", "refused", "refused", noVotes, func(s *Scene) { s.voteFor(BanProposal) }},
+		{"an own vote for a ban, which the node calls rejected", hardware, "banned", "refused", "refused", noVotes, func(s *Scene) {
 			s.voteFor(BanProposal)
 			s.result = tables.ProposalRejected
 		}},
+		{"an own vote for a ban that the member has lifted", hardware, "vote", "id", "id", lifts, func(s *Scene) { s.voteFor(BanProposal); s.lifted = []string{goodCode} }},
+		{"an own vote to withdraw unknown code", hardware, "vote undecided_ban", "id", "id", noVotes, func(s *Scene) {
+			s.voteFor(`{"actions":[{"name":"withdraw_release","args":{"release":"1"}}]}`)
+		}},
+		{"a ban that the recovered service has undone", hardware, "readmits", "refused", "refused", repeats, func(s *Scene) { s.BanOtherCode(); s.LedgerPolicy = s.former }},
+		{"a ban that the recovered service keeps", hardware, "", "-", "-", all, (*Scene).BanOtherCode},
+		{"a ban, and a withheld join policy", hardware, "readmits", "refused", "refused", onePolicy, func(s *Scene) { s.BanOtherCode(); s.LedgerPolicy = nil }},
+		{"more code behind the same digest", hardware, "join_policy", "id", "id", all, func(s *Scene) { s.LedgerPolicy.SNP.Measurements = []string{goodCode, removedCode} }},
 		{"an own vote for a ban, which the node reports", hardware, "banned", "refused", "refused", all, func(s *Scene) { s.voteFor(BanProposal); s.Previous.NotAdmitted = "code" }},
 		{"an own vote for new code", hardware, "", "-", "-", all, func(s *Scene) { s.voteFor(strings.Replace(BanProposal, "remove", "add", 1)) }},
-		{"old firmware", hardware, "machine", "id", "id", all, func(s *Scene) {
-			s.Seen.JoinPolicy.SNP.TCBVersions[cpuid] = firmware("dc19000000000004")
+		{"old firmware", hardware, "join_policy machine", "id", "id", all, func(s *Scene) {
+			s.JoinPolicy.SNP.TCBVersions[cpuid] = firmware("dc19000000000004")
 		}},
-		{"an unlisted chip", hardware, "machine", "id", "id", all, func(s *Scene) { s.Seen.JoinPolicy.SNP.Chips = []string{"02" + strings.Repeat("0", 14)} }},
+		{"an unlisted chip", hardware, "join_policy machine", "id", "id", all, func(s *Scene) { s.JoinPolicy.SNP.Chips = []string{"02" + strings.Repeat("0", 14)} }},
 		{"an admitted chip", hardware, "", "-", "-", all, func(s *Scene) {
 			s.TwinChips = []string{fmt.Sprintf("%x", [64]byte{1})}
-			s.Seen.JoinPolicy.SNP.Chips = s.TwinChips
+			s.JoinPolicy.SNP.Chips, s.LedgerPolicy.SNP.Chips = s.TwinChips, s.TwinChips
 		}},
-		{"a missing flag", hardware, "machine", "id", "id", all, func(s *Scene) { s.Seen.JoinPolicy.SNP.PlatformFlags = map[string]bool{"alias_check_complete": true} }},
+		{"a missing flag", hardware, "join_policy machine", "id", "id", all, func(s *Scene) { s.JoinPolicy.SNP.PlatformFlags = map[string]bool{"alias_check_complete": true} }},
 		{"removed code", hardware, "join_policy machine", "id", "id", all, (*Scene).useRemovedCode},
-		{"removed code, cut", hardware, "loss machine", "4+id", "4+id", all, func(s *Scene) { s.useRemovedCode(); s.cut() }},
-		{"removed code, after keepers' recovery", hardware, "no_state machine", "id", "id", atLaterKey, func(s *Scene) { s.Again().guest.Measurement[0] = 1; s.Known.Key = keyB }},
+		{"removed code, cut", hardware, "loss machine join_policy machine", "4+id", "4+id", all, func(s *Scene) { s.useRemovedCode(); s.cut() }},
+		{"removed code, after keepers' recovery", hardware, "no_state machine", "id", "id", atLaterKey, func(s *Scene) {
+			s.Again().guest.Measurement[0] = 1
+			s.Known.Key = keyB
+		}},
 		{"an unread join policy", hardware, "machine", "id", "id", unread, func(s *Scene) { s.Seen.JoinPolicyOutdated = true }},
 		{"a ban after keepers' recovery", hardware, "banned", "refused", "refused", atLaterKey, func(s *Scene) {
 			s.Again()
-			s.Known.Key, s.Known.Seen[keyB] = keyB, &recovery.Seen{JoinPolicy: admit(goodCode)}
-			s.Known.Seen[keyB].JoinPolicy.SNP.Measurements = []string{removedCode}
+			s.Known.Key = keyB
+			s.Shows(keyB, Ban())
 		}},
-		{"a ban without an anchor", hardware, "no_state machine", "id", "id", onlyRead, func(s *Scene) { s.Seen.Anchor, s.Seen.JoinPolicy = nil, Ban() }},
-		{"a move without an anchor", hardware, "no_state", "id", "id", onlyRead, func(s *Scene) { s.Seen.Anchor, s.Seen.JoinPolicy = nil, &attest.Policy{} }},
-		{"a ban under a dropped key", hardware, "banned", "refused", "refused", byFork, func(s *Scene) { s.follow(keyA, keyX).JoinPolicy = Ban() }},
+		{"a ban without an anchor", hardware, "join_policy no_state machine", "id", "id", onlyRead, func(s *Scene) { s.Seen.Anchor, s.JoinPolicy = nil, Ban() }},
+		{"a move without an anchor", hardware, "no_state machine", "id", "id", released, func(s *Scene) { s.Seen.Anchor, s.JoinPolicy = nil, nil }},
+		{"a ban under a dropped key", hardware, "banned", "refused", "refused", byFork, func(s *Scene) { s.follow(keyA, keyX); s.Shows(keyX, Ban()) }},
 		{"a ban under a dropped key of the record", hardware, "banned", "refused", "refused", signedBefore, func(s *Scene) {
 			s.Known.Floors = []recovery.Floor{recovery.NewFloor(keyX, tx(5), "")}
-			s.Known.Seen[keyX] = &recovery.Seen{JoinPolicy: Ban()}
+			s.Shows(keyX, Ban())
 		}},
 		{"a ban since the vote for an unfinished recovery", hardware, "banned", "refused", "refused", atLaterKey, func(s *Scene) {
-			approved := s.Review().Recovery.Anchor()
+			first := s.Review()
+			approval := testkit.Must(first.Accept(recovery.Consent{}))
 			s.Again().Tables = s.Tables
-			s.Known.Key, s.Known.Seen[keyB] = keyB, &recovery.Seen{Anchor: approved, JoinPolicy: s.Seen.JoinPolicy}
-			s.Seen.JoinPolicy = Ban()
+			s.Known.Key, s.Known.Seen[keyB] = keyB, &recovery.Seen{Anchor: first.Recovery.Anchor(), Baseline: *approval.Baseline}
+			s.former, s.JoinPolicy = s.JoinPolicy, Ban()
 		}},
 		{"a ban after the anchor, cut off", hardware, "loss machine", "2+id", "2+id", all, func(s *Scene) { s.readLater(12).JoinPolicy = "x" }},
 		{"an older join policy", hardware, "loss machine", "4+id", "4+id", all, func(s *Scene) { s.Tables.JoinPolicy = "x"; s.cut() }},
@@ -158,7 +174,7 @@ func Table() []Row {
 		{"keys for allowed virtual nodes", hardware, "", "-", "-", all, func(s *Scene) { s.allowVirtual(); s.Ceiling = false }},
 
 		{"cut", virtual, "loss", "4", "4", all, (*Scene).cut},
-		{"cut, with older tables", hardware, "loss tables", "4", "4", all, func(s *Scene) { s.Tables.Users = "x"; s.cut() }},
+		{"cut, with older tables", hardware, "loss tables", "4+id", "4+id", all, func(s *Scene) { s.Tables.Users = "x"; s.cut() }},
 		{"cut after the anchor", virtual, "loss", "2", "2", all, func(s *Scene) { s.Seen.Committed = tx(12) }},
 		{"cut by the first of two", virtual, "loss", "4", "4", all, func(s *Scene) { s.cut(); s.Again() }},
 		{"cut by keepers' recovery", virtual, "loss", "4", "4", atLaterKey, func(s *Scene) { s.cut(); s.Again(); s.Known.Key = keyB }},
@@ -183,15 +199,15 @@ func Table() []Row {
 		{"other tables", hardware, "tables", "id", "id", all, func(s *Scene) { s.Tables.Shares = "x" }},
 		{"new shares of a secret that descends from the anchor's", hardware, "", "-", "-", all, func(s *Scene) { s.rekey("newer", "seen") }},
 		{"new shares of another secret", hardware, "tables", "id", "id", all, func(s *Scene) { s.rekey("forged", "older") }},
-		{"other tables, cut", virtual, "loss tables", "4", "4", all, func(s *Scene) { s.Tables.Users = "x"; s.cut() }},
+		{"other tables, cut", virtual, "loss tables", "4+id", "4+id", all, func(s *Scene) { s.Tables.Users = "x"; s.cut() }},
 		{"other tables in a copy", virtual, "copy +tables", "replace", "replace", all, func(s *Scene) { s.Tables.Users = "x"; s.MarkAsCopy() }},
 		{"other tables, and an unknown host", virtual, "unvouched", "refused", "-", unheard, func(s *Scene) { s.Tables.Users = "x"; s.Known.Hosts = nil }},
 		{"away for a recovery", virtual, "+tables", "-", "-", atLaterKey, (*Scene).stayAway},
 		{"away for a recovery", hardware, "tables", "id", "id", atLaterKey, func(s *Scene) { s.stayAway(); s.Known.Earlier = []string{keyA} }},
-		{"an anchor of a key that only the node calls earlier", hardware, "no_state", "id", "id", atLaterKey, (*Scene).stayAway},
+		{"an anchor of a key that only the node calls earlier", hardware, "no_state machine", "id", "id", atLaterKey, (*Scene).stayAway},
 		{"tables changed back", hardware, "tables", "id", "id", all, func(s *Scene) { s.Tables.Members = "x"; s.Again() }},
 		{"no state", virtual, "+no_state", "-", "-", noHost, func(s *Scene) { s.Known.Seen = nil }},
-		{"no state", hardware, "no_state", "id", "id", noState, func(s *Scene) { s.Known.Seen = nil }},
+		{"no state", hardware, "no_state machine", "id", "id", noState, func(s *Scene) { s.Known.Seen = nil }},
 		{"another service's anchor", hardware, "no_state", "id", "id", damaged, func(s *Scene) { s.Seen.Anchor.ServiceKey = keyX }},
 		{"an unrecorded snapshot", hardware, "snapshot", "id", "id", all, func(s *Scene) { s.Previous.Snapshot = "x" }},
 		{"an unrecorded snapshot", virtual, "snapshot", "id", "id", all, func(s *Scene) { s.Previous.Snapshot = "x" }},
@@ -217,6 +233,7 @@ func Table() []Row {
 		{"a copy's own recovery", hardware, "", "-", "-", atLaterKey, func(s *Scene) {
 			s.MarkAsCopy()
 			s.Known.Key, s.Known.Seen[keyB] = keyB, &recovery.Seen{Anchor: &founding.Anchor{ServiceKey: keyB, Committed: tx(30), Tables: s.Again().Tables}}
+			s.Shows(keyB, s.JoinPolicy)
 		}},
 	}
 }

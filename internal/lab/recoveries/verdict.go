@@ -17,10 +17,11 @@ var phrases = map[recovery.Kind]string{
 	recovery.Unvouched:    `no host that you trust has signed|(waits|waiting) for (a|the) host`,
 	recovery.Loss:         `the ledger that ends at \S+ lacks`,
 	recovery.Fork:         `lacks the later key`,
-	recovery.Tables:       `since your last visit.* changed|last verified the service: [^j]`,
-	recovery.JoinPolicy:   `the join policy has changed since|last verified the service: join policy`,
+	recovery.Tables:       `since (your last visit|the last state).* changed|last verified the service: [^j]`,
+	recovery.JoinPolicy:   `the join policy has changed since|admits more than you have allowed|last verified the service: join policy`,
 	recovery.Banned:       `members have banned this machine`,
-	recovery.UndecidedBan: `to ban the machine or the code`,
+	recovery.Readmits:     `would admit what you know as banned|nothing shows that your bans hold`,
+	recovery.UndecidedBan: `could not read which code that is`,
 	recovery.Machine:      `have never allowed this machine|could not read the lost service's|shorter ledger has another join policy`,
 	recovery.OwnVote:      `does not show that it has passed`,
 	recovery.UnseenResult: `have not seen its result|the node says that it has`,
@@ -41,7 +42,7 @@ func CheckKinds(t *testing.T, said, want string) {
 		}
 	}
 	slices.Sort(got)
-	if !slices.Equal(got, slices.Sorted(strings.FieldsSeq(strings.ReplaceAll(want, "+", "")))) {
+	if !slices.Equal(got, slices.Compact(slices.Sorted(strings.FieldsSeq(strings.ReplaceAll(want, "+", ""))))) {
 		t.Errorf("got the kinds %q, want %q. The front end has said:\n%s", got, want, said)
 	}
 }

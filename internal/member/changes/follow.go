@@ -138,7 +138,7 @@ func (f *Follower) begin(ctx context.Context, s *majority.State, rows majority.R
 
 // readOpen returns the proposals after since that are open before the transaction end. It reads up to last.
 func (f *Follower) readOpen(ctx context.Context, rows majority.Rows, since synod.TxID, last, end synod.SeqNo) (map[string]*majority.Proposal, error) {
-	earlier := majority.Judge{State: &majority.State{Rows: rows}, Member: f.Member, Keys: f.Keys}
+	earlier := majority.Judge{State: &majority.State{Rows: rows, Hardware: f.Hardware}, Member: f.Member, Keys: f.Keys}
 	err := f.read(ctx, []string{tables.COSEHistory, tables.Proposals, tables.ProposalsInfo}, since, last, func(seqno synod.SeqNo, writes []majority.Write) error {
 		if seqno < end {
 			earlier.NoteRequests(seqno, writes)

@@ -11,7 +11,6 @@ import (
 
 	"synod/internal/base/sha256hex"
 	"synod/internal/consortium/majority"
-	"synod/internal/consortium/recovery"
 	"synod/internal/store/wholefile"
 )
 
@@ -48,21 +47,25 @@ func (m Mark) load(dir string) (*majority.State, error) {
 	return s, json.Unmarshal(text, s)
 }
 
-// Supported returns the member's votes for the proposals that were open, as far as a review of a recovery needs them.
-func (m Mark) Supported(dir string) ([]recovery.Vote, error) {
+// Supported is an open proposal for which the member has voted.
+type Supported struct {
+	ID   string
+	Text []byte
+}
+
+// Supported returns these proposals.
+func (m Mark) Supported(dir string) ([]Supported, error) {
 	s, err := m.load(dir)
 	if err != nil {
 		return nil, err
 	}
-	var votes []recovery.Vote
+	var all []Supported
 	for _, id := range slices.Sorted(maps.Keys(s.Open)) {
-		vote := recovery.VoteFor(id, s.Open[id].Text, nil)
-		if vote != nil && s.Open[id].Supported {
-			vote.After.SeqNo = s.Open[id].Made
-			votes = append(votes, *vote)
+		if s.Open[id].Supported {
+			all = append(all, Supported{id, s.Open[id].Text})
 		}
 	}
-	return votes, nil
+	return all, nil
 }
 
 // takenFrom returns the mark with its state from a directory, so that it can be loaded and saved in another.

@@ -42,12 +42,14 @@ type visit struct {
 	// Failures counts the later calls that could not read the votes since then.
 	Failures int               `json:"failures,omitempty"`
 	Searched majority.Searches `json:"searched,omitempty"` // by these calls
+	// Unshown is what Refresh has found since.
+	Unshown News `json:"unshown,omitzero"`
 }
 
 // News is what has happened since a member's last visit, in sentences.
 type News struct {
-	Passed      []string // the proposals that a majority has passed
-	Unexplained []string // the changes that no signed vote explains
+	Passed      []string `json:"passed,omitempty"`      // the proposals that a majority has passed
+	Unexplained []string `json:"unexplained,omitempty"` // the changes that no signed vote explains
 }
 
 // Describe says in one line what was decided.
@@ -69,6 +71,33 @@ func Describe(d majority.Decision) string {
 // so that a recovery raises no doubt about them. It does nothing for a user without an anchor. As for a keeper,
 // the yes of own is enough; it may be nil.
 func SinceLastVisit(ctx context.Context, member state.Dir, cl *client.Client, own *x509.Certificate) (News, error) {
+	return pay(ctx, member, cl, own, true)
+}
+
+// Refresh ends a member's own act; see state.Dir.Refresh. On hardware, only signed ballots move the baseline to
+// other rules, so it also verifies these. If it cannot, a recovery asks the member, unless a later call can.
+func Refresh(ctx context.Context, member state.Dir, cl *client.Client) error {
+	err := member.Refresh(ctx, cl)
+	if err != nil {
+		return err
+	}
+	key, _ := client.ServiceIDOf(cl.ServiceCertificate()) // that call has reported each of these errors
+	anchor, _ := member.Anchor(key)
+	b, _ := member.Baseline(key)
+	if anchor == nil || anchor.IsOfApproval() || !b.IsKnown() {
+		return nil
+	}
+	last := readVisit(member.Path("visits", key))
+	if last.Anchor == nil || b.Lags(anchor.Tables) {
+		ctx, cancel := context.WithTimeout(ctx, beginTimeout)
+		defer cancel()
+		_, _ = pay(ctx, member, cl, nil, false) //nolint:errcheck // see above
+	}
+	return nil
+}
+
+// pay makes a visit. Unless the caller shows the news, they stay for the next one that does.
+func pay(ctx context.Context, member state.Dir, cl *client.Client, own *x509.Certificate, isShown bool) (News, error) {
 	key, err := client.ServiceIDOf(cl.ServiceCertificate())
 	if err != nil {
 		return News{}, err
@@ -78,25 +107,67 @@ func SinceLastVisit(ctx context.Context, member state.Dir, cl *client.Client, ow
 		return News{}, err
 	}
 	dir := member.Path("visits", key)
-	last, earlier, err := findVisit(ctx, member, cl, key)
+	saved, earlier, err := findVisit(ctx, member, cl, key)
 	if err != nil {
 		return News{}, err
 	}
-	last, w, err := resume(ctx, cl, last)
-	if err != nil || (last.Anchor != nil && w.Root.TxID.SeqNo <= last.Root.TxID.SeqNo) {
+	last, w, err := resume(ctx, cl, saved)
+	if err != nil {
 		return News{}, err
 	}
+	if last.Anchor != nil && w.Root.TxID.SeqNo <= last.Root.TxID.SeqNo {
+		return last.tell(dir, saved.Unshown, isShown), nil
+	}
 	next, result := last.follow(ctx, Follower{Client: cl, Dir: dir, Member: own, Hardware: known.Hardware}, key, earlier, w)
+	if result.Unread != nil && !isShown {
+		return News{}, result.Unread // its short time must not use up the attempts
+	}
 	news, follows := last.judge(result, known, w)
 	switch {
 	case earlier != nil && len(news.Passed) > 0:
 		err = member.DropPassed(ctx, w, earlier, result.passed())
-	case earlier == nil && follows && known.Statement == w.Anchor.Statement: // only the node says which keys are earlier ones
+	case earlier == nil && follows && known.Statement == w.Anchor.Statement: // among virtual nodes, only the node says which keys are earlier ones
 		err = member.SaveAnchor(ctx, &w.Anchor, nil)
 	}
+	unmoved := member.UpdateBaseline(ctx, key, func(b *recovery.Baseline) { last.moveBaseline(b, result, w) })
 	unnoted := result.note(ctx, member, cl, &w.Anchor)
-	next.save(dir)
-	return news, cmp.Or(err, unnoted, result.Unread)
+	news = News{slices.Concat(saved.Unshown.Passed, news.Passed), slices.Concat(saved.Unshown.Unexplained, news.Unexplained)}
+	return next.tell(dir, news, isShown), cmp.Or(err, unmoved, unnoted, result.Unread)
+}
+
+// unshownMax is the number of decisions that wait for a call of SinceLastVisit.
+const unshownMax = 100
+
+// tell saves a visit, and returns the news.
+func (last visit) tell(dir string, news News, isShown bool) News {
+	last.Unshown = News{}
+	if !isShown {
+		last.Unshown = News{news.Passed[max(0, len(news.Passed)-unshownMax):], slices.Compact(slices.Sorted(slices.Values(news.Unexplained)))}
+	}
+	last.save(dir)
+	return news
+}
+
+// moveBaseline takes the rules to which ballots lead, if these were counted by the baseline's own members and constitution.
+func (last visit) moveBaseline(b *recovery.Baseline, result Result, w *founding.Watch) {
+	if last.Anchor == nil || result.Unread != nil || result.Findings == nil {
+		return
+	}
+	was, is := last.Anchor.Tables, w.Anchor.Tables
+	follows := func(group string) bool {
+		written := state.LastWrite(w, group)
+		isUnwritten := was.Of(group) == is.Of(group) && result.Writes[group] == nil
+		return b.Rules.Of(group) == was.Of(group) && (isUnwritten || result.Cover(group, written))
+	}
+	if !follows(founding.GroupMembers) || !follows(founding.GroupConstitution) {
+		return
+	}
+	if follows(founding.GroupJoinPolicy) && len(result.Recoveries) == 0 && result.JoinPolicy != nil {
+		b.Accept(is, result.JoinPolicy)
+		return
+	}
+	is.JoinPolicy = b.Rules.JoinPolicy
+	b.Accept(is, b.Allowed)
 }
 
 // follow verifies the votes up to w, and returns the visit to save. last is the zero value for the first visit.
@@ -192,7 +263,7 @@ func findVisit(ctx context.Context, member state.Dir, cl *client.Client, key str
 	if last.Anchor != nil && last.Anchor.ServiceKey == key {
 		return last, nil, nil
 	}
-	earlier, err := state.EarlierKeys(ctx, cl)
+	earlier, err := earlierKeys(ctx, member, cl, key)
 	if err != nil || last.Anchor != nil {
 		return last, earlier, err
 	}
@@ -205,6 +276,19 @@ func findVisit(ctx context.Context, member state.Dir, cl *client.Client, key str
 		}
 	}
 	return visit{}, nil, nil
+}
+
+// earlierKeys returns them newest first. On hardware, the node must not choose them: ballots of a copy would count.
+func earlierKeys(ctx context.Context, member state.Dir, cl *client.Client, key string) ([]string, error) {
+	b, err := member.Baseline(key)
+	if err != nil {
+		return nil, err
+	}
+	if !b.IsKnown() {
+		return state.EarlierKeys(ctx, cl)
+	}
+	slices.Reverse(b.Keys)
+	return b.Keys, nil
 }
 
 // resume returns the present state, and the last visit if that is of the same history.

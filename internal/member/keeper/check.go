@@ -12,6 +12,7 @@ import (
 	"synod/internal/consortium/recovery"
 	"synod/internal/consortium/signing"
 	"synod/internal/member/monitor"
+	"synod/internal/member/records"
 	"synod/internal/member/state"
 	"synod/internal/trust/evidence"
 	"synod/receipt"
@@ -30,7 +31,11 @@ func (k *Keeper) check(ctx context.Context, n *node, state *monitor.State) (appr
 	if err != nil {
 		return approved{}, err
 	}
-	lost, err := k.bans(state)
+	_, err = records.Ask(ctx, n.client, func(node *evidence.Gatherer) (any, error) { return nil, signing.ReadJoinPolicy(node, n.offer) })
+	if err != nil {
+		return approved{}, err
+	}
+	lost, err := k.lastPoll(state)
 	if err != nil {
 		return approved{}, err
 	}
@@ -57,7 +62,7 @@ func (k *Keeper) check(ctx context.Context, n *node, state *monitor.State) (appr
 func (k *Keeper) facts(state *monitor.State, lost *recovery.Seen) signing.Facts {
 	anchor := &state.Baseline.Anchor
 	facts := signing.Facts{
-		Known:   recovery.Known{Key: anchor.ServiceKey, Hardware: k.settings.Hardware || anchor.Hardware},
+		Known:   recovery.Known{Key: anchor.ServiceKey, Hardware: k.isOnHardware(state)},
 		Options: evidence.Options{Policy: k.policy(state), Roots: k.options.Roots},
 	}
 	facts.State.Seen = func(key string) (*recovery.Seen, error) {
@@ -67,33 +72,6 @@ func (k *Keeper) facts(state *monitor.State, lost *recovery.Seen) signing.Facts 
 		return lost, nil
 	}
 	return facts
-}
-
-// bans returns the last poll, with the bans that the member has voted for or has seen since. These bind its keeper too.
-func (k *Keeper) bans(state *monitor.State) (*recovery.Seen, error) {
-	anchor := &state.Baseline.Anchor
-	lost := &recovery.Seen{Anchor: anchor, JoinPolicy: state.Baseline.JoinPolicy}
-	votes, err := state.Baseline.Votes.Supported(k.options.Dir)
-	if err != nil {
-		return nil, errors.Join(errRecords, err)
-	}
-	for _, dir := range k.stateDirs() {
-		own, err := dir.Seen(anchor.ServiceKey)
-		if err != nil {
-			return nil, errors.Join(errRecords, err)
-		}
-		// A proposal that the last poll lacks may be decided, but the host may also have delayed it until after that poll.
-		votes = append(votes, own.Votes...)
-		if own.JoinPolicy != nil && own.Committed.SeqNo > anchor.Committed.SeqNo {
-			lost.FormerPolicies = append(lost.FormerPolicies, lost.JoinPolicy)
-			lost.JoinPolicy = own.JoinPolicy
-		}
-	}
-	for _, vote := range votes {
-		vote.Actions = nil // any other open vote would call a person after each outage
-		lost.Votes = append(lost.Votes, vote)
-	}
-	return lost, nil
 }
 
 // checkVotes keeps a host from getting the members' signatures for rules that it has written itself.
@@ -110,9 +88,12 @@ func firstReason(v *recovery.Verdict) string {
 	if v.Refusal != nil {
 		return v.Refusal.Text
 	}
+	if len(v.Doubts) == 0 {
+		return v.Readmits.Text
+	}
 	first := v.Doubts[0]
-	if first.Kind == recovery.Tables || first.Kind == recovery.JoinPolicy {
-		return "these tables have changed since the keeper last verified the service: " + strings.Join(v.Changed, ", ")
+	if len(v.Changed) > 0 && (first.Kind == recovery.Tables || first.Kind == recovery.JoinPolicy) {
+		return "these tables have changed since the keeper last verified the service: " + strings.Join(v.ChangedNames(), ", ")
 	}
 	return first.Text
 }
@@ -124,11 +105,14 @@ func firstReason(v *recovery.Verdict) string {
 // other members could choose the code that gets its share in the next recovery. On virtual nodes, only the
 // host's statement protects the share.
 func (k *Keeper) checkFollowed(state *monitor.State, offer *recovery.Offer) error {
-	anchor := &state.Baseline.Anchor
-	if !k.settings.Hardware && !anchor.Hardware {
+	if !k.isOnHardware(state) {
 		return nil
 	}
-	facts := k.facts(state, &recovery.Seen{JoinPolicy: state.Baseline.JoinPolicy})
+	lost, err := k.lastPoll(state)
+	if err != nil {
+		return err
+	}
+	facts := k.facts(state, &recovery.Seen{Baseline: recovery.Baseline{Allowed: lost.Baseline.Allowed, Bans: lost.Baseline.Bans}})
 	facts.Stored = true // the keeper may have been off for longer than Intel's collateral lasts
 	verdict, err := signing.Judge(nil, offer, facts)
 	if err != nil {

@@ -71,10 +71,10 @@ func TestKeeperKnowsABanThatWasProposedJustAfterItsPoll(t *testing.T) {
 	saveOfMember(t, k, "seen", key, map[string]any{"votes": []*recovery.Vote{ban}})
 	polled := &monitor.State{}
 	testkit.NoError(t, json.Unmarshal([]byte(`{"seen":{}}`), polled))
-	polled.Baseline.Anchor = founding.Anchor{ServiceKey: key, Committed: synod.TxID{View: 2, SeqNo: 12}}
+	polled.Baseline.Anchor = founding.Anchor{ServiceKey: key, Committed: synod.TxID{View: 2, SeqNo: 12}, Hardware: true}
 
-	votes := testkit.Must(k.bans(polled)).Votes
-	if len(votes) != 1 {
-		t.Errorf("got the votes %v, want the member's ban", votes)
+	bans := testkit.Must(k.lastPoll(polled)).Baseline.InForce()
+	if len(bans) != 1 {
+		t.Errorf("got %v, want the member's ban", bans)
 	}
 }

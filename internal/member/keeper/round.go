@@ -45,6 +45,7 @@ type Keeper struct {
 	mandate      mandate
 	helperTested time.Time // see testHelper
 	hostsSeenAt  string    // the digest of the members when noteHosts last asked
+	votesSeenAt  string    // the digest of the votes when noteBans last read them
 
 	signed *delegation.Succession // the result of lastSigned, or nil if the record may have changed since
 
@@ -104,7 +105,7 @@ func Open(o Options) (*Keeper, error) {
 		return nil, err
 	}
 	// A first poll believes any rules and code. Only the set-up compares these with the member's policy.
-	err = monitor.Directory(o.Dir).CheckPolled()
+	_, err = monitor.Directory(o.Dir).PolledKey()
 	if err != nil {
 		return nil, hint.Add(err, "run synod keeper setup with a new --dir")
 	}
@@ -214,6 +215,7 @@ func (k *Keeper) whileRunning(ctx context.Context, out *Outcome, poll monitor.Ou
 	}
 	out.take(k.saveMandate())
 	out.take(k.checkHosts(poll.State))
+	out.take(k.noteBans(ctx, cl, poll.State))
 	if out.State == delegation.Ready {
 		out.take(k.keepUp(ctx, cl, poll))
 	}

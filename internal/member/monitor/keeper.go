@@ -69,16 +69,16 @@ func (s *service) judgeRecovery(ctx context.Context, cl *client.Client, known *S
 	return nil
 }
 
-// CheckPolled returns an error unless the directory has the result of a complete poll.
-func (d Directory) CheckPolled() error {
+// PolledKey returns the service's key at the last complete poll, or an error if there was none.
+func (d Directory) PolledKey() (string, error) {
 	state, err := d.load()
 	if err != nil {
-		return errors.New(err.Error()) // without the hint: a keeper must not go back to a backup
+		return "", errors.New(err.Error()) // without the hint: a keeper must not go back to a backup
 	}
 	if state.Baseline == nil {
-		return fmt.Errorf("%s lacks the rules that were last seen", d.path(recordFile))
+		return "", fmt.Errorf("%s lacks the rules that were last seen", d.path(recordFile))
 	}
-	return nil
+	return state.Baseline.Anchor.ServiceKey, nil
 }
 
 // Blocking returns the alerts that keep a keeper from acting: all but that about an outage.

@@ -126,7 +126,7 @@ func (m *Monitor) Poll(ctx context.Context) (Outcome, error) {
 	// A recovery is checked against the anchor, so it must not take in a change that is in doubt.
 	if failure == nil && len(state.Alerts) == 0 {
 		conflicts = m.followState(ctx)
-		anchorErr = m.saveAnchor(ctx, state.Baseline)
+		anchorErr = m.saveAnchor(ctx, state)
 	}
 	if anchorErr != nil && m.Keeper == nil { // a keeper must not take its own disk for a lost service
 		failure, anchorErr = anchorErr, nil
@@ -361,7 +361,8 @@ func (m *Monitor) followState(ctx context.Context) []string {
 }
 
 // saveAnchor saves the anchor for the recovery commands.
-func (m *Monitor) saveAnchor(ctx context.Context, seen *baseline) error {
+func (m *Monitor) saveAnchor(ctx context.Context, polled *State) error {
+	seen := polled.Baseline
 	a := &seen.Anchor
 	ctx, cancel := context.WithTimeout(ctx, m.Timeout)
 	defer cancel()
@@ -369,6 +370,9 @@ func (m *Monitor) saveAnchor(ctx context.Context, seen *baseline) error {
 	old, err := m.StateDir.Anchor(a.ServiceKey)
 	if err == nil && old != nil && old.Statement != a.Statement {
 		current, err = statementOf(ctx, m.node.Client(), a)
+	}
+	if err == nil && old == nil {
+		err = m.StateDir.Inherit(ctx, a.ServiceKey, polled.Verified.Previous)
 	}
 	if err == nil {
 		err = m.StateDir.SaveAnchor(ctx, a, current)

@@ -47,7 +47,10 @@ func (d Dir) Refresh(ctx context.Context, cl *client.Client) error {
 	if err != nil || v.watch == nil {
 		return err
 	}
-	err = d.SaveAnchor(ctx, &v.watch.Anchor, v.statement)
+	err = d.locked(ctx, v.inheritBaseline)
+	if err == nil {
+		err = d.SaveAnchor(ctx, &v.watch.Anchor, v.statement)
+	}
 	if err != nil {
 		return err
 	}
@@ -101,7 +104,10 @@ func (d Dir) AcceptLoss(ctx context.Context, cl *client.Client, policy *evidence
 	if err != nil || v.watch == nil || v.behind || (v.conflict != nil && v.conflict.Lost > accepted) {
 		return err
 	}
-	err = d.locked(ctx, func() error { return d.reset(&v.watch.Anchor, v.marks()) })
+	err = d.locked(ctx, v.inheritBaseline)
+	if err == nil {
+		err = d.locked(ctx, func() error { return d.reset(&v.watch.Anchor, v.marks()) })
+	}
 	if err != nil {
 		return err
 	}
@@ -119,13 +125,23 @@ func (d Dir) ReplaceAnchor(ctx context.Context, a *founding.Anchor, earlier []st
 			}
 			marks = append(marks, k.marks...)
 		}
+		err := d.inheritFrom(a.ServiceKey, earlier)
+		if err != nil {
+			return err
+		}
 		return d.reset(a, marks)
 	})
 }
 
 // reset gives up marks. The anchor goes first, so that a crash leaves the conflict, and the member repeats the command.
 func (d Dir) reset(a *founding.Anchor, marks []mark) error {
-	err := writeJSON(d.AnchorFile(a.ServiceKey), a)
+	err := d.changeBaseline(a.ServiceKey, func(b *recovery.Baseline) error {
+		b.Rewind()
+		return nil
+	})
+	if err == nil {
+		err = writeJSON(d.AnchorFile(a.ServiceKey), a)
+	}
 	if err != nil {
 		return err
 	}
@@ -141,19 +157,24 @@ func (d Dir) reset(a *founding.Anchor, marks []mark) error {
 
 // SaveApproval lets members take their later steps of a recovery without being asked again, and check the next
 // recovery if this one is interrupted.
-func (d Dir) SaveApproval(ctx context.Context, v *recovery.Verdict, accepted []string, members ...synod.MemberID) error {
+func (d Dir) SaveApproval(ctx context.Context, v *recovery.Verdict, approval *recovery.Approval, members ...synod.MemberID) error {
 	anchor := v.Recovery.Anchor()
-	err := d.SaveAnchor(ctx, anchor, &v.Recovery.Statement)
-	if err != nil || len(accepted) == 0 {
+	var err error
+	if approval.Baseline != nil {
+		err = d.UpdateBaseline(ctx, anchor.ServiceKey, func(b *recovery.Baseline) { b.Approve(*approval.Baseline) })
+	}
+	if err == nil {
+		err = d.SaveAnchor(ctx, anchor, &v.Recovery.Statement)
+	}
+	if err != nil || len(approval.Accepted) == 0 {
 		return err
 	}
-	d.saveRows(ctx, v.Rows, anchor.Tables)
 	return d.update(ctx, anchor.ServiceKey, func(m *memory) {
 		if m.Consents == nil {
 			m.Consents = map[synod.MemberID][]string{}
 		}
 		for _, id := range members {
-			m.Consents[id] = slices.Compact(slices.Sorted(slices.Values(slices.Concat(m.Consents[id], accepted))))
+			m.Consents[id] = slices.Compact(slices.Sorted(slices.Values(slices.Concat(m.Consents[id], approval.Accepted))))
 		}
 	})
 }
@@ -172,13 +193,21 @@ func (d Dir) approve(a *founding.Anchor, previous string) error {
 	})
 }
 
-// SavePoll is for a keeper's own directory, whose monitor has verified the history and read the join policy.
+// SavePoll is for a keeper's own directory, whose monitor has verified the history and the votes, and has read the join policy.
 func (d Dir) SavePoll(ctx context.Context, a *founding.Anchor, policy *attest.Policy, now time.Time) error {
+	err := d.UpdateBaseline(ctx, a.ServiceKey, func(b *recovery.Baseline) {
+		if policy != nil && isOnHardware(a, *b) {
+			b.See(policy, a.Tables.JoinPolicy)
+			b.Accept(a.Tables, policy)
+		}
+	})
+	if err != nil {
+		return err
+	}
 	return d.update(ctx, a.ServiceKey, func(m *memory) {
 		m.Newest = a
 		m.Root = nil
 		m.At = now.UTC()
-		m.setJoinPolicy(policy, a.Tables.JoinPolicy)
 	})
 }
 
@@ -205,17 +234,35 @@ func (v *Visit) isOvertaken(m *memory) bool {
 	return v.own.Newest == nil || m.Newest.Statement != v.own.Newest.Statement || m.Newest.Committed != v.own.Newest.Committed
 }
 
-func (v *Visit) save() error {
+// earlier returns the keys from which the present one inherits. The newest that the service has had comes first.
+func (v *Visit) earlier() ([]*known, error) {
 	earlier := slices.Clone(v.others)
-	if v.own.Newest == nil && v.statement != nil && v.statement.Previous != nil && v.statement.Previous.ServiceKey != v.own.key {
-		// Votes also outlast a recovery that the user follows by a new pin.
-		lost, err := v.dir.read(v.statement.Previous.ServiceKey)
-		if err != nil {
-			return err
-		}
-		earlier = append(earlier, lost)
+	slices.SortStableFunc(earlier, func(a, b *known) int { return slices.Index(v.path, b.key) - slices.Index(v.path, a.key) })
+	if v.own.Newest != nil || v.statement == nil || v.statement.Previous == nil || v.statement.Previous.ServiceKey == v.own.key {
+		return earlier, nil
 	}
-	err := v.dir.change(v.own.key, func(m *memory) {
+	// Votes and bans also outlast a recovery that the user follows by a new pin.
+	lost, err := v.dir.read(v.statement.Previous.ServiceKey)
+	return append(earlier, lost), err
+}
+
+func (v *Visit) inheritBaseline() error {
+	earlier, err := v.earlier()
+	if err != nil {
+		return err
+	}
+	return v.dir.inheritBaseline(v.own.key, earlier)
+}
+
+func (v *Visit) save() error {
+	earlier, err := v.earlier()
+	if err == nil {
+		err = v.dir.inheritBaseline(v.own.key, earlier)
+	}
+	if err != nil {
+		return err
+	}
+	err = v.dir.change(v.own.key, func(m *memory) {
 		if v.isOvertaken(m) {
 			return
 		}
@@ -244,8 +291,9 @@ func (v *Visit) save() error {
 
 func (v *Visit) saveJoinPolicy(ctx context.Context) error {
 	digest := v.watch.Anchor.Tables.JoinPolicy
-	if digest == v.own.JoinPolicyDigest {
-		return nil
+	b, err := v.dir.Baseline(v.own.key)
+	if err != nil || !isOnHardware(&v.watch.Anchor, b) || digest == b.ShownDigest {
+		return err
 	}
 	limited, cancel := withPartOfTime(ctx, patience)
 	defer cancel()
@@ -253,10 +301,15 @@ func (v *Visit) saveJoinPolicy(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("%w: %w", errNoJoinPolicy, err)
 	}
-	return v.dir.update(ctx, v.own.key, func(m *memory) {
-		if m.Newest != nil && m.Newest.Tables.JoinPolicy == digest {
-			m.setJoinPolicy(policy, digest)
+	return v.dir.locked(ctx, func() error {
+		m, err := v.dir.memory(v.own.key)
+		if err != nil || m.Newest == nil || m.Newest.Tables.JoinPolicy != digest { // another command has saved a later one
+			return err
 		}
+		return v.dir.changeBaseline(v.own.key, func(b *recovery.Baseline) error {
+			b.See(policy, digest)
+			return nil
+		})
 	})
 }
 

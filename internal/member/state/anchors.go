@@ -94,7 +94,21 @@ func (d Dir) SaveAnchor(ctx context.Context, a *founding.Anchor, current *foundi
 				return err
 			}
 		}
+		err := d.beginBaseline(a)
+		if err != nil {
+			return err
+		}
 		return d.saveAnchor(a, current)
+	})
+}
+
+// beginBaseline comes before the anchor is saved. Without its file, the baseline would follow each anchor.
+func (d Dir) beginBaseline(a *founding.Anchor) error {
+	return d.changeBaseline(a.ServiceKey, func(b *recovery.Baseline) error {
+		if isOnHardware(a, *b) {
+			b.Begin(a.Tables)
+		}
+		return nil
 	})
 }
 

@@ -11,6 +11,8 @@ import (
 	"synod/internal/store/founding"
 )
 
+var anchoredKey = strings.Repeat("a", 64)
+
 func TestAnchorFileOfVersion1(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "anchor.json")
 	const text = `{"version":1,"service_key":"aa","statement":"bb","since":1,"committed":"2.17","hardware":true,"tables":{"users":"cc"}}`
@@ -31,7 +33,7 @@ func TestUnsavedAnchorSaysWhatToDo(t *testing.T) {
 		t.Fatal(err)
 	}
 	d := In(file)
-	got := NotSaved(d.SaveAnchor(t.Context(), &founding.Anchor{Version: founding.AnchorVersion, ServiceKey: "aa"}, nil))
+	got := NotSaved(d.SaveAnchor(t.Context(), &founding.Anchor{Version: founding.AnchorVersion, ServiceKey: anchoredKey}, nil))
 	if want := "set XDG_STATE_HOME"; !strings.Contains(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}
@@ -56,9 +58,9 @@ func TestSavedAnchorNeverGoesBack(t *testing.T) {
 		{"a resume of a cut ledger", "second", resumedAfter(15), 30, 20, true},
 		{"a resume of the whole ledger", "second", resumedAfter(20), 30, 30, false},
 	} {
-		a := &founding.Anchor{Version: founding.AnchorVersion, ServiceKey: "aa", Statement: c.statement, Committed: synod.TxID{View: 2, SeqNo: c.seen}}
+		a := &founding.Anchor{Version: founding.AnchorVersion, ServiceKey: anchoredKey, Statement: c.statement, Committed: synod.TxID{View: 2, SeqNo: c.seen}}
 		refusal := d.SaveAnchor(t.Context(), a, c.current)
-		got, err := d.Anchor("aa")
+		got, err := d.Anchor(anchoredKey)
 		if err != nil || got.Committed.SeqNo != c.want || (refusal != nil) != c.refused {
 			t.Fatalf("%s: got %+v, %v and refusal %v, want entry %d", c.name, got, err, refusal, c.want)
 		}

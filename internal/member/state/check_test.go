@@ -97,7 +97,7 @@ func (n *fakeNode) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	root, tree := n.root(h.size)
 	ofSession := synod.TxID{View: 2, SeqNo: max(h.size, h.primary)}
 	w.Header().Set("x-ms-ccf-transaction-id", ofSession.String())
-	anchor := founding.Anchor{ServiceKey: n.key, Committed: root.TxID, Tables: founding.Digests{JoinPolicy: "digest"}}
+	anchor := founding.Anchor{ServiceKey: n.key, Committed: root.TxID, Hardware: true, Tables: founding.Digests{JoinPolicy: "digest"}}
 	body := map[string]any{}
 	switch name := path.Base(r.URL.Path); {
 	case name == h.stalls:
@@ -163,7 +163,7 @@ func TestStateAdvancesOnlyAlongItsHistory(t *testing.T) {
 			wantSeen := func(want synod.SeqNo) {
 				t.Helper()
 				seen := testkit.Must(d.Seen(n.key))
-				if seen.Committed.SeqNo != want || seen.Anchor.Committed.SeqNo != want || seen.JoinPolicy == nil || seen.At.IsZero() {
+				if seen.Committed.SeqNo != want || seen.Anchor.Committed.SeqNo != want || seen.At.IsZero() {
 					t.Fatalf("got %+v, want all facts at %d", seen, want)
 				}
 			}
@@ -251,7 +251,7 @@ func TestOtherAnchorPassesOverOnlyADamagedAnchor(t *testing.T) {
 	check(t, os.Rename(d.AnchorFile(n.key), other))
 	check(t, writeJSON(d.AnchorFile(n.key), "damaged"))
 	seen := testkit.Must(d.SeenWith(n.key, other))
-	if seen.Anchor == nil || seen.JoinPolicy == nil || len(seen.Votes) != 1 {
+	if seen.Anchor == nil || len(seen.Votes) != 1 {
 		t.Errorf("got %+v, want the other anchor, with the join policy and the vote", seen)
 	}
 	check(t, writeJSON(d.memoryFile(n.key), "damaged"))

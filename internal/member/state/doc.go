@@ -2,7 +2,7 @@
 // state: each connection is checked against it, and then advances it.
 //
 // Invariants: a service is found by its key. Only committed facts enter, and only from a history that has all
-// the earlier ones, unless the member accepts a loss. Released files keep their formats, so new facts are in seen/ and shown/.
+// the earlier ones, unless the member accepts a loss. Released files keep their formats, so new facts are in new files.
 //
-// Reading order: dir.go, seen.go, marks.go, check.go, advance.go, votes.go, rows.go, shown.go, witness.go. Only a Witness starts a goroutine.
+// Reading order: dir.go, seen.go, baseline.go, marks.go, check.go, advance.go, votes.go, rows.go, shown.go, witness.go. Only a Witness starts a goroutine.
 package state

@@ -37,9 +37,6 @@ func TestPromisedTrustedStateKeepsItsFacts(t *testing.T) {
 			if after.Committed.SeqNo <= before.Committed.SeqNo {
 				t.Errorf("got transaction %s, want one after %s", after.Committed, before.Committed)
 			}
-			if after.JoinPolicy == nil {
-				t.Error("got no join policy, want that of the service")
-			}
 			var undecided []string
 			for _, v := range after.Votes {
 				undecided = append(undecided, v.Actions...)

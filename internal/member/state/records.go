@@ -54,6 +54,12 @@ func (d Dir) Records(memberKey string) (*signing.Records, error) {
 	return sharedRecords(text)
 }
 
+// IsCopy reports whether the records of a member on this machine call the service with a key a copy.
+func (d Dir) IsCopy(key string) bool {
+	k, err := d.readDespiteAnchor(key)
+	return err == nil && k.isCopy
+}
+
 // MarkCopy sets status.Recovery.Copy if the records of a member on this machine call the service a copy.
 func (d Dir) MarkCopy(status *signing.Status) {
 	if status.Recovery == nil {

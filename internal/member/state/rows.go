@@ -13,8 +13,8 @@ import (
 	"synod/internal/store/founding"
 )
 
-// A recovery shows only digests. To see whether signed ballots lead from an anchor to these, a member needs the anchor's rows.
-// They only spare it a question, so no function here reports a failure. A file is named by its digest, which its reader checks.
+// A recovery shows only digests. To read what differs, a member needs the rows of its anchor and its baseline.
+// They only put a doubt into words, so no function here reports a failure. A file is named by its digest, which its reader checks.
 
 func (d Dir) rowsFile(group, digest string) string {
 	id, err := fileKey(digest) // a node has chosen it
@@ -45,10 +45,11 @@ func readRows(ctx context.Context, cl *client.Client, groups ...string) (foundin
 	return w.Anchor.Tables, rows, nil
 }
 
-// fetchRows asks only for the groups that have changed. Among virtual nodes, a change is no doubt.
+// fetchRows asks only for the groups that have changed.
 func (d Dir) fetchRows(ctx context.Context, cl *client.Client, a *founding.Anchor) {
 	missing := slices.DeleteFunc(slices.Clone(founding.VotedGroups), func(group string) bool { return !isAbsent(d.rowsFile(group, a.Tables.Of(group))) })
-	if !a.Hardware || a.Root == "" || len(missing) == 0 {
+	missing = slices.DeleteFunc(missing, func(group string) bool { return group == founding.GroupJoinPolicy }) // the baseline has it
+	if len(missing) == 0 {
 		return
 	}
 	digests, rows, err := readRows(ctx, cl, missing...)
@@ -59,9 +60,6 @@ func (d Dir) fetchRows(ctx context.Context, cl *client.Client, a *founding.Ancho
 
 // saveRows writes the groups that have these digests, and removes the files that no anchor needs any more.
 func (d Dir) saveRows(ctx context.Context, rows majority.Rows, digests founding.Digests) {
-	if rows == nil {
-		return
-	}
 	_ = d.locked(ctx, func() error { //nolint:errcheck // see above
 		needed := d.neededRows()
 		for _, group := range founding.VotedGroups {
@@ -87,8 +85,10 @@ func (d Dir) neededRows() map[string]bool {
 		if err != nil {
 			continue
 		}
+		b, _ := d.Baseline(a.ServiceKey) // the review reports a damaged one
 		for _, group := range founding.VotedGroups {
 			needed[d.rowsFile(group, a.Tables.Of(group))] = true
+			needed[d.rowsFile(group, b.Rules.Of(group))] = true
 		}
 	}
 	return needed

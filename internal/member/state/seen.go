@@ -12,7 +12,6 @@ import (
 	"synod/internal/base/textfile"
 	"synod/internal/consortium/recovery"
 	"synod/internal/consortium/signing"
-	"synod/internal/crypto/attest"
 	"synod/internal/crypto/trusted"
 	"synod/internal/store/founding"
 	"synod/receipt"
@@ -29,10 +28,8 @@ type memory struct {
 	Root   *receipt.SignedRoot `json:"root,omitempty"` // of Newest
 	At     time.Time           `json:"at,omitzero"`
 
-	JoinPolicy       *attest.Policy `json:"join_policy,omitempty"`
-	JoinPolicyDigest string         `json:"join_policy_digest,omitempty"`
-	// FormerPolicies is as in recovery.Seen, oldest first.
-	FormerPolicies []*attest.Policy `json:"former_policies,omitempty"`
+	// Stored is only read, while the key has no file with a baseline.
+	recovery.Stored
 
 	Votes  []vote          `json:"votes,omitempty"`
 	Passed []recovery.Vote `json:"passed,omitempty"`
@@ -50,7 +47,7 @@ type memory struct {
 }
 
 // Seen returns the strictest facts that the directory has about a service's key. They are empty for an unknown
-// key. The join policy is the last that could be read, so that a host lifts no ban by breaking a request.
+// key.
 func (d Dir) Seen(key string) (*recovery.Seen, error) {
 	k, err := d.read(key)
 	if err != nil {
@@ -75,11 +72,15 @@ func (d Dir) SeenWith(key, anchorFile string) (*recovery.Seen, error) {
 }
 
 func (d Dir) seenOf(k *known) (*recovery.Seen, error) {
+	baseline, err := d.Baseline(k.key)
+	if err != nil {
+		return nil, err
+	}
 	seen := &recovery.Seen{
-		Anchor: k.anchor, Latest: k.Newest, JoinPolicy: k.JoinPolicy, FormerPolicies: k.FormerPolicies,
+		Anchor: k.anchor, Latest: k.Newest, Baseline: baseline, Votes: k.votes(),
 		At: k.At, ReplacedBy: k.ReplacedBy, Passed: k.Passed, Accepted: k.Consents,
 	}
-	seen.JoinPolicyOutdated = k.Newest != nil && (k.Newest.Tables.JoinPolicy != k.JoinPolicyDigest || k.hasShownLaterRules())
+	seen.JoinPolicyOutdated = k.Newest != nil && isOnHardware(k.Newest, baseline) && (k.Newest.Tables.JoinPolicy != baseline.ShownDigest || k.hasShownLaterRules())
 	seen.Committed, seen.OtherViews = k.committed()
 	if k.anchor != nil && (k.Newest == nil || k.anchor.Committed.SeqNo > k.Newest.Committed.SeqNo) {
 		info, err := os.Stat(d.AnchorFile(k.key)) // earlier releases save no time
@@ -88,10 +89,18 @@ func (d Dir) seenOf(k *known) (*recovery.Seen, error) {
 		}
 		seen.At = info.ModTime()
 	}
-	for _, v := range k.Votes {
-		seen.Votes = append(seen.Votes, v.Vote)
-	}
 	return seen, nil
+}
+
+// isOnHardware does not rest on the anchor alone, which is the service's word.
+func isOnHardware(a *founding.Anchor, b recovery.Baseline) bool { return a.Hardware || b.IsKnown() }
+
+func (m *memory) votes() []recovery.Vote {
+	var votes []recovery.Vote
+	for _, v := range m.Votes {
+		votes = append(votes, v.Vote)
+	}
+	return votes
 }
 
 // committed returns the values of recovery.Seen.Committed and OtherViews.
@@ -116,23 +125,6 @@ func (k *known) committed() (newest synod.TxID, otherViews []synod.TxID) {
 
 // ForReview returns what signing.Judge reads of the directory.
 func (d Dir) ForReview() signing.State { return signing.State{Seen: d.Seen, Rows: d.Rows} }
-
-// formerMax is the number of earlier join policies that are kept. Code that only an older one has admitted counts as new.
-const formerMax = 32
-
-// setJoinPolicy also keeps the one that it replaces.
-func (m *memory) setJoinPolicy(policy *attest.Policy, digest string) {
-	if m.JoinPolicy != nil && m.JoinPolicyDigest != digest && m.Newest.Hardware {
-		former := *m.JoinPolicy
-		former.SNP.HostData = map[string]string{}
-		for hostData := range m.JoinPolicy.SNP.HostData {
-			former.SNP.HostData[hostData] = "" // the text of a security policy is long
-		}
-		m.FormerPolicies = append(m.FormerPolicies[max(0, len(m.FormerPolicies)-formerMax+1):], &former)
-	}
-	m.JoinPolicy = policy
-	m.JoinPolicyDigest = digest
-}
 
 // fileKey checks a key that becomes a file's name, because a node may have chosen it.
 func fileKey(key string) (string, error) {

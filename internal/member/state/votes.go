@@ -34,9 +34,9 @@ func (d Dir) SaveVote(ctx context.Context, cl *client.Client, id string, proposa
 	if err != nil {
 		return err
 	}
-	cast := recovery.VoteFor(strings.ToLower(id), proposal, d.settings(ctx, cl, proposal))
-	if cast == nil {
-		return nil
+	cast, err := d.saveBans(ctx, cl, key, id, proposal)
+	if err != nil || cast == nil {
+		return err
 	}
 	cast.Service = key
 	return d.update(ctx, key, func(m *memory) {
@@ -49,14 +49,51 @@ func (d Dir) SaveVote(ctx context.Context, cl *client.Client, id string, proposa
 	})
 }
 
-// settings returns the rows that say which code a withdrawn release has, or nil. The member may never have saved them.
-func (d Dir) settings(ctx context.Context, cl *client.Client, proposal []byte) majority.Rows {
-	if !bytes.Contains(proposal, []byte("withdraw_release")) {
+// SaveBans is the part of SaveVote that a keeper needs.
+func (d Dir) SaveBans(ctx context.Context, cl *client.Client, id string, proposal []byte) error {
+	key, err := keyOf(cl.ServiceCertificate())
+	if err == nil {
+		_, err = d.saveBans(ctx, cl, key, id, proposal)
+	}
+	return err
+}
+
+func (d Dir) saveBans(ctx context.Context, cl *client.Client, key, id string, proposal []byte) (*recovery.Vote, error) {
+	cast := recovery.VoteFor(strings.ToLower(id), proposal, d.settings(ctx, cl, key, proposal))
+	if cast == nil {
+		return nil, nil
+	}
+	return cast, d.UpdateBaseline(ctx, key, func(b *recovery.Baseline) { b.Vote(*cast) })
+}
+
+// Readmitted returns the member's bans that a proposal would undo.
+func (d Dir) Readmitted(cl *client.Client, proposal []byte) []recovery.Ban {
+	key, _ := keyOf(cl.ServiceCertificate()) // SaveVote reports each failure
+	b, _ := d.Baseline(key)
+	cast := recovery.VoteFor("", proposal, nil)
+	if cast == nil {
+		return nil
+	}
+	return b.Readmits(*cast)
+}
+
+// settings returns the rows that say which code a withdrawn release has. If the node does not show them, it returns the anchor's.
+func (d Dir) settings(ctx context.Context, cl *client.Client, key string, proposal []byte) majority.Rows {
+	isWithdrawal := func(a majority.Action) bool { return a.WithdrawsUnknown(nil) }
+	if !slices.ContainsFunc(majority.ActionsOf(proposal, nil), isWithdrawal) {
 		return nil
 	}
 	ctx, cancel := withPartOfTime(ctx, patience)
 	defer cancel()
-	_, rows, _ := readRows(ctx, cl, founding.GroupSettings) // without them, the vote is a doubt of its own
+	_, rows, err := readRows(ctx, cl, founding.GroupSettings)
+	if err == nil {
+		return rows
+	}
+	rows = majority.Rows{}
+	anchor, _ := d.Anchor(key) // without rows, the vote is a doubt of its own
+	if anchor != nil {
+		rows.Add(founding.GroupSettings, d.Rows(founding.GroupSettings, anchor.Tables.Rules))
+	}
 	return rows
 }
 
@@ -73,11 +110,6 @@ func (m *memory) inherit(earlier *memory) {
 			m.Inherited = append(m.Inherited, v.Proposal)
 			m.addVote(v)
 		}
-	}
-	if m.JoinPolicy == nil {
-		m.JoinPolicy = earlier.JoinPolicy
-		m.JoinPolicyDigest = earlier.JoinPolicyDigest
-		m.FormerPolicies = earlier.FormerPolicies
 	}
 }
 

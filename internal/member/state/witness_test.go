@@ -105,7 +105,6 @@ func TestShownTransactionHidesNoLossInAnEarlierView(t *testing.T) {
 
 	s := recoveries.NewScene(true)
 	seen := testkit.Must(w.dir.Seen(n.key))
-	seen.JoinPolicy = s.Seen.JoinPolicy
 	*s.Seen = *seen
 	s.Previous.Last = resumed
 	s.Previous.ViewStarts = []synod.SeqNo{1, 1, 5, 5}

@@ -13,8 +13,7 @@
 //     verified too, and
 //   - on hardware, the Merkle tree in the node's memory covers that signature.
 //
-// So a host that changes ledger files can cause errors, but no wrong responses. Only ballots are served
-// unverified, because a member checks their signatures itself. If the node does
+// So a host that changes ledger files can cause errors, but no wrong responses. If the node does
 // not have an old ledger secret, the package finds it in the ledger, where each secret is
 // encrypted with its successor.
 //
@@ -27,7 +26,7 @@
 // for concurrent use.
 //
 // Reading order: history.go, request.go, fetch.go, signature.go, signature_cache.go, confirm.go, proven.go, secret.go,
-// state.go, proof.go, later.go, service.go, root.go, ballots.go; file_error.go; for_indexes.go, scan.go, follow.go and prepare.go for indexes;
+// state.go, proof.go, later.go, service.go, root.go; file_error.go; for_indexes.go, scan.go, follow.go and prepare.go for indexes;
 // at.go, checkpoint.go, changes.go, listed.go, governance.go, feed_memory.go, cover.go; verify_file.go for the scrubber;
 // horizon.go, kept.go, at_snapshot.go, follow_horizon.go and for_retention.go for a service with a horizon.
 package historical

@@ -109,10 +109,8 @@ func (h *History) stretchWith(seqno synod.SeqNo) (*stretch, error) {
 	if err != nil {
 		return nil, err
 	}
-	// A recovering node has no secrets yet. It serves only ballots then, which members check themselves.
-	recovering := h.cfg.Hidden()
 	s = &stretch{first: before.seqno + 1, last: after.seqno, skipped: skipped}
-	s.kept, err = h.findKept(s.first, s.last, !recovering)
+	s.kept, err = h.findKept(s.first, s.last)
 	if err != nil {
 		return nil, err
 	}
@@ -120,14 +118,12 @@ func (h *History) stretchWith(seqno synod.SeqNo) (*stretch, error) {
 	if uint64(len(s.kept)) != want {
 		return nil, h.notBelieved(seqno, fmt.Errorf("the service has kept %d of the transactions %d to %d, but the files have %d", want, s.first, s.last, len(s.kept)))
 	}
-	if !recovering {
-		h.stretches.add(s)
-	}
+	h.stretches.add(s)
 	return s, nil
 }
 
 // findKept returns the kept transactions from..to that the files have.
-func (h *History) findKept(from, to synod.SeqNo, verify bool) (kept []synod.SeqNo, _ error) {
+func (h *History) findKept(from, to synod.SeqNo) (kept []synod.SeqNo, _ error) {
 	var waiting []*ledger.Entry // a signature covers the entries before it, so it costs less to verify many together
 	size := 0
 	for from <= to {
@@ -150,11 +146,9 @@ func (h *History) findKept(from, to synod.SeqNo, verify bool) (kept []synod.SeqN
 		if size < runBytes && from <= to {
 			continue
 		}
-		if verify {
-			err = h.cover(waiting)
-			if err != nil {
-				return nil, err
-			}
+		err = h.cover(waiting)
+		if err != nil {
+			return nil, err
 		}
 		waiting, size = nil, 0
 	}

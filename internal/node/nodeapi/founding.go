@@ -12,7 +12,11 @@ import (
 func (n *API) foundingRoutes(a *app.App) {
 	local(get(a, "/founding", n.founding, text{
 		summary: "Founding statement of this service, with its evidence",
-		query:   []parameter{{"earlier", "true: also those of earlier recoveries"}, {"after", "a service key: only the recoveries after the one that made it"}},
+		query: []parameter{
+			{"earlier", "true: also those of earlier recoveries"},
+			{"after", "a service key: only the recoveries after the one that made it"},
+			{"rows", "groups of tables, with commas: also their rows"},
+		},
 	})).Hide()
 }
 
@@ -43,6 +47,12 @@ func (n *API) founding(c *app.Context) (*founding.Answer, error) {
 	after, _ := c.Query("after")
 	if after != "" {
 		out.Earlier = founding.After(out.Earlier, after)
+	}
+	groups, _ := c.Query("rows")
+	if groups != "" {
+		state := n.Store.Begin() // app.Tx cannot list the tables
+		out.Rows = rowsOf(state, groups)
+		state.Release()
 	}
 	if out.Anchor, err = n.anchor(c.Tx(), key, current); err != nil {
 		return nil, err

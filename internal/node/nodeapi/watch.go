@@ -22,11 +22,6 @@ func (n *API) watchRoutes(a *app.App) {
 		summary: "Committed anchor with its signed root, and the last writes to rules and nodes",
 		query:   []parameter{{"rows", "true adds the rows of the constitution, the members, the join policy and the application; or a list of groups, with commas"}},
 	}).NoTx().Hide()
-	get(a, "/ballots", n.ballots, text{
-		summary:     "Public writes of governance, with the members' signed requests, also during a recovery",
-		description: "The node does not authenticate them. Status 503 while the node is busy, or lacks a ledger file.",
-		query:       []parameter{{"after", "seqno after which the page begins"}, {"to", "last seqno that is wanted; required"}},
-	}).NoTx().Hide()
 }
 
 // watch describes the committed state to a member's monitor. Its cost does not depend on the number
@@ -60,27 +55,18 @@ func addRows(w *founding.Watch, state *kv.Tx, groups string) {
 		w.Open, w.BeforeOpen = w.Anchor.Open, w.Anchor.BeforeOpen
 		return
 	}
-	for _, group := range founding.VotedGroups {
-		if slices.Contains(strings.Split(groups, ","), group) {
-			w.Rows = append(w.Rows, founding.RowsOfGroup(state, group, founding.TableNames(state))...)
-		}
-	}
+	w.Rows = rowsOf(state, groups)
 }
 
-func (n *API) ballots(c *app.Context) (*founding.Ballots, error) {
-	after, err := sizeIn(c, "after")
-	if err != nil {
-		return nil, err
+// rowsOf takes a list of groups with commas.
+func rowsOf(state *kv.Tx, groups string) []founding.Row {
+	var rows []founding.Row
+	for _, group := range founding.VotedGroups {
+		if slices.Contains(strings.Split(groups, ","), group) {
+			rows = append(rows, founding.RowsOfGroup(state, group, founding.TableNames(state))...)
+		}
 	}
-	to, err := sizeIn(c, "to")
-	if err != nil {
-		return nil, err
-	}
-	if after >= to {
-		return nil, synod.Errorf(400, synod.CodeInvalidQueryParameterValue, "Query parameter 'after' must be a smaller seqno than 'to': after=12&to=40")
-	}
-	page, err := n.History.Ballots(c.Context(), after, to)
-	return page, notYet(c, err)
+	return rows
 }
 
 // views returns Anchor.Views for a committed transaction.

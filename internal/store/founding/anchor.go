@@ -1,8 +1,6 @@
 package founding
 
 import (
-	"encoding/hex"
-
 	"synod"
 )
 
@@ -29,8 +27,8 @@ type Anchor struct {
 	Views []synod.TxID `json:"views,omitempty"`
 	// Link is the digest of the newest link between two ledger secrets; see Previous.Links.
 	Link string `json:"link,omitempty"`
-	// Root is that of the Merkle tree with RootSize leaves. Open has the IDs of the open proposals, and BeforeOpen is the
-	// transaction before the oldest of them. With these three, a member can tell later ballots from copies of earlier ones.
+	// Root is that of the Merkle tree, which programs of 0.6.0 read here. Open has the IDs of the open proposals, and
+	// BeforeOpen is the transaction before the oldest of them.
 	Root       string     `json:"root,omitempty"`
 	Open       []string   `json:"open,omitempty"`
 	BeforeOpen synod.TxID `json:"before_open,omitzero"`
@@ -38,17 +36,6 @@ type Anchor struct {
 
 // IsOfApproval reports whether the anchor is from a member's check of a recovery, and not from an open service.
 func (a *Anchor) IsOfApproval() bool { return a.Committed.SeqNo < a.Since }
-
-// RootSize returns the size of the tree with Root. A signature's own root ends before it, and a founding statement's includes it.
-func (a *Anchor) RootSize() synod.SeqNo {
-	if a.IsOfApproval() {
-		return a.Committed.SeqNo + 1
-	}
-	return a.Committed.SeqNo
-}
-
-// HasRoot reports whether a root is the anchor's.
-func (a *Anchor) HasRoot(root [32]byte) bool { return a.Root == hex.EncodeToString(root[:]) }
 
 // LastViews returns the value of Anchor.Views. starts has the first seqnos of the views 1, 2, …, in which a view
 // without transactions has that of the next view.

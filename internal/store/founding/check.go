@@ -36,6 +36,8 @@ type Checked struct {
 	// Seen is the member's anchor, if that is of the lost service. One of another key can refuse a
 	// ledger, but vouches for none: the host may have made that service.
 	Seen *Anchor `json:"seen,omitempty"`
+	// Claims are those of the statement's evidence.
+	Claims attest.Claims `json:"-"`
 }
 
 // EvidenceRefused begins the errors of Check that are about the evidence.
@@ -81,7 +83,7 @@ func Check(row *tables.Founding, want Expected) (*Checked, error) {
 	case len(want.Constitutions) > 0 && !slices.Contains(want.Constitutions, s.Tables.Constitution):
 		return nil, fmt.Errorf("the ledger has the constitution %.64q, which the policy does not allow", s.Tables.Constitution)
 	}
-	return &Checked{Statement: *s, Digest: Digest(row.Statement), Hardware: hardware}, nil
+	return &Checked{Statement: *s, Digest: Digest(row.Statement), Hardware: hardware, Claims: claims}, nil
 }
 
 // ErrOtherChips refuses a recovery whose own node may be on an allowed chip.

@@ -7,5 +7,5 @@
 //
 // The package also has the record of the nodes that have had the service's key since.
 //
-// Reading order: statement.go, table.go, groups.go, access.go, cache.go, check.go, anchor.go, loss.go, watch.go, ballots.go, record.go.
+// Reading order: statement.go, table.go, groups.go, access.go, cache.go, check.go, anchor.go, loss.go, watch.go, requests.go, record.go.
 package founding

@@ -13,7 +13,7 @@ const (
 	GroupSettings = "rules" // see Digests.Rules
 )
 
-// VotedGroups has all groups whose changes signed ballots can explain.
+// VotedGroups has all groups whose rows a node shows.
 var VotedGroups = []string{GroupConstitution, GroupMembers, GroupJoinPolicy, GroupApplication, GroupUsers, GroupSettings}
 
 var (

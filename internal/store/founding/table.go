@@ -25,6 +25,8 @@ type Answer struct {
 	Earlier []*tables.Founding `json:"earlier,omitempty"`
 	// Anchor is for members to keep. Only an open service has one.
 	Anchor *Anchor `json:"anchor,omitempty"`
+	// Rows has those of the groups that the caller asks for.
+	Rows []Row `json:"rows,omitempty"`
 }
 
 // RowKey returns the key of the statement in a transaction. Keys sort as their seqnos do.

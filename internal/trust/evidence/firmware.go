@@ -100,7 +100,15 @@ func (p *Policy) Followed(join *attest.Policy) *Policy {
 	if !p.FollowsFirmware() {
 		return p
 	}
-	next := p.WithoutRemoved(join, nil)
+	return p.WithoutRemoved(join, nil).WithAllSigned()
+}
+
+// WithAllSigned returns a copy that lists the signed firmware as any other, whether or not a join policy still admits it.
+func (p *Policy) WithAllSigned() *Policy {
+	if !p.FollowsFirmware() {
+		return p
+	}
+	next := new(*p)
 	for _, v := range next.FollowFirmware.Signed {
 		next.TDX, next.AzureCVM = withFirmware(next.TDX, next.AzureCVM, v.Value)
 	}

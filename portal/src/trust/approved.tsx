@@ -74,7 +74,7 @@ export function Approved(p: PageProps) {
           {failure instanceof Error && (
             <p className="comparison">The last step has failed, and is tried again. {plain(failure.message)}</p>
           )}
-          {failure instanceof Unanswered && <NewDoubts verdict={failure.verdict} onAccept={accept} />}
+          {failure instanceof Unanswered && <NewDoubts network={n.name} verdict={failure.verdict} onAccept={accept} />}
           {refusal?.reason === 'banned' && <WayOut />}
           {refusal?.changes && (
             <Answer
@@ -93,9 +93,17 @@ export function Approved(p: PageProps) {
 }
 
 // NewDoubts has only those that the member has not answered yet. A loss is named each time, with its number.
-function NewDoubts({ verdict, onAccept }: { verdict: Withheld['verdict']; onAccept: (more: Consent) => void }) {
+function NewDoubts({
+  network,
+  verdict,
+  onAccept,
+}: {
+  network: string
+  verdict: Withheld['verdict']
+  onAccept: (more: Consent) => void
+}) {
   const [consent, setConsent] = useState<Consent>({})
-  if (verdict.refusal) return <Refusal finding={verdict.refusal} />
+  if (verdict.refusal) return <Refusal finding={verdict.refusal} network={network} />
   return (
     <>
       <Doubts verdict={verdict} consent={consent} onChange={setConsent} />

@@ -8,12 +8,12 @@ import type { RecoveryVerdict } from '../verify/verifier'
 import { followTo } from './file'
 import { knownOf } from './known'
 import { relayed } from './node'
-import { despiteBallots, savedRows } from './rows'
+import { savedRows } from './rows'
 import { ranOnHardware } from './seen'
 import { run } from './tasks'
 
 const EVERY = 3000 // milliseconds
-const WITH_BALLOTS = 60_000 // for changed tables on hardware, a node reads its ledger, and the browser verifies each ballot
+const WITH_ROWS = 60_000 // for changed tables on hardware, the browser reads their rows
 
 // Reviewed keeps a review together with its input, since the managed service can report another key at any time.
 export interface Reviewed extends RecoveryVerdict {
@@ -27,7 +27,7 @@ export async function review(pin: db.Pin, reported: string, chosen?: string): Pr
   const certificate = firstCertificate(reported)
   const policy = chosen ?? pin.trustFile?.file
   const input = { service: certificate, known: await knownOf(pin), rows: await savedRows(pin.network), policy }
-  const verdict = await run('review', input, despiteBallots(relayed(pin.network)))
+  const verdict = await run('review', input, relayed(pin.network))
   return verdict.recovery ? { ...verdict, pinned: pin.key, certificate, policy } : null
 }
 
@@ -40,7 +40,7 @@ const polled = { meta: { signed: true }, retry: false, gcTime: 0, refetchInterva
 export const useReview = ({ n, trust }: PageProps, policy?: string) =>
   useQuery({
     ...polled,
-    refetchInterval: q => (q.state.data?.changed?.length && ranOnHardware(trust.pin!) ? WITH_BALLOTS : EVERY),
+    refetchInterval: q => (q.state.data?.changed?.length && ranOnHardware(trust.pin!) ? WITH_ROWS : EVERY),
     queryKey: ['review', trust.pin?.network, trust.pin?.key, trust.current, policy],
     queryFn: () => review(trust.pin!, n.status.serviceCertificate!, policy),
   })

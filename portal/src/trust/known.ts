@@ -26,7 +26,7 @@ export async function noteLastState(network: string) {
   const isDue = !same || Math.abs(asked.at - last.at) >= ASK_EVERY
   if (isDue) await askNode(network, pin, asked)
   const hasLearned = await learn(network, pin.key, isDue)
-  if (isDue || hasLearned) await keepRows(network, (await allSeen())[pin.key]?.anchor)
+  if (isDue || hasLearned) await keepRows(network, (await allSeen())[pin.key])
 }
 
 async function askNode(network: string, pin: db.Pin, asked: { at: number; members?: string }) {

@@ -4,16 +4,7 @@ import { GOV, type Proposal } from '../api/portal'
 import type { Anchor } from '../crypto/anchor'
 import { text } from '../crypto/bytes'
 import { direct, readJSON, relayed, type Reader } from './node'
-import {
-  allSeen,
-  changeLearned,
-  learned,
-  seqnoOf,
-  withJoinPolicy,
-  type JoinPolicy,
-  type Learned,
-  type OwnVote,
-} from './seen'
+import { allSeen, baselineAfter, changeLearned, learned, seqnoOf, type Learned, type OwnVote } from './seen'
 
 const JOIN_POLICY = `/gov/service/join-policy?api-version=${GOV}`
 const PROPOSALS = `/gov/members/proposals?api-version=${GOV}`
@@ -70,27 +61,29 @@ async function reportedStates(network: string, { votes }: Learned): Promise<stri
 export async function learn(network: string, key: string, again: boolean): Promise<boolean> {
   const own = (await learned())[key] ?? {}
   const newest = (await allSeen())[key]?.anchor
-  const isUnread = (a?: Anchor) => !!a?.hardware && a.tables.join_policy !== own.joinPolicy?.digest
+  const isUnread = (a?: Anchor) =>
+    !!(a?.hardware || own.baseline?.shown_digest) && a?.tables.join_policy !== own.baseline?.shown_digest
   const reported = await reportedStates(network, own).catch(() => 'unknown')
   const votesDue = !!reported && (again || reported !== own.reported)
   if (!votesDue && !isUnread(newest)) return false
   const read = direct(network, key)
   const list = votesDue ? await readCommitted<Proposals>(read, PROPOSALS) : undefined
   let watch = await readJSON<Watch>(read, '/node/watch')
-  const policy = isUnread(watch.anchor) ? await readCommitted<JoinPolicy>(read, JOIN_POLICY) : undefined
+  const policy = isUnread(watch.anchor) ? await readCommitted<object>(read, JOIN_POLICY) : undefined
   if (policy) watch = await readJSON<Watch>(read, '/node/watch')
   const { anchor, written } = watch
   const committed = seqnoOf(anchor.committed)
   const isCovered = committed >= Math.max(list?.seqno ?? 0, policy?.seqno ?? 0)
   const isOutdated = policy && Object.values(written.join_policy).some(seqno => seqno > policy.seqno)
   if (anchor.service_key !== key || !isCovered || isOutdated) throw new Error('A node lags behind.')
-  await changeLearned(key, now => {
+  await changeLearned(key, async now => {
     if (committed < seqnoOf(now.anchor?.committed)) return now
+    const shown = policy && { joinPolicy: policy.body, tables: anchor.tables }
     return {
       ...now,
       anchor,
       at: Date.now(),
-      ...(policy && withJoinPolicy(now, anchor.tables.join_policy, policy.body)),
+      baseline: shown ? await baselineAfter(key, { shown }) : now.baseline,
       votes: list ? now.votes?.flatMap(vote => stillOpen(vote, list, anchor)) : now.votes,
       reported,
     }

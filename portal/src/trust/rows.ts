@@ -1,12 +1,12 @@
-// A recovery shows only digests. To see whether signed ballots lead from an anchor to these, the review needs the
-// anchor's rows. It compares them with the anchor, so wrong or missing rows only cost the member a question.
+// A recovery shows only digests. To say what differs, the review needs the rows that the browser knows. It compares
+// them with their digests, so wrong or missing rows only cost the member these words.
 import type { Anchor } from '../crypto/anchor'
 import * as db from '../crypto/db'
-import { direct, readJSON, type Reader } from './node'
-import type { Rows } from './tasks'
+import { direct, readJSON } from './node'
+import type { Rows, Seen } from './tasks'
 
-// GROUPS is founding.VotedGroups of the Go code.
-const GROUPS = ['constitution', 'members', 'join_policy', 'application', 'users', 'rules'] as const
+// GROUPS has those of founding.VotedGroups in the Go code whose rows a review reads.
+const GROUPS = ['constitution', 'members', 'application', 'users', 'rules'] as const
 
 type Group = (typeof GROUPS)[number]
 
@@ -21,12 +21,13 @@ export async function readRows(network: string, key: string, group: Group): Prom
   return watch && { digest: watch.anchor.tables[group], rows: watch.rows ?? [] }
 }
 
-// keepRows asks only for the groups that have changed. Among virtual nodes, a change is no doubt.
-export async function keepRows(network: string, anchor?: Anchor): Promise<void> {
-  if (!anchor?.hardware || !anchor.root) return
+// keepRows asks only for the groups that have changed, and keeps those of the baseline. Among virtual nodes, a change is no doubt.
+export async function keepRows(network: string, { anchor, baseline }: Seen = {}): Promise<void> {
+  if (!anchor?.hardware) return
   await navigator.locks.request(at(network), async () => {
     const saved = (await savedRows(network)) ?? {}
-    for (const group of GROUPS.filter(g => saved[g]?.digest !== anchor.tables[g])) {
+    const isKept = (g: Group) => !!saved[g] && [anchor.tables[g], baseline?.rules?.[g]].includes(saved[g].digest)
+    for (const group of GROUPS.filter(g => !isKept(g))) {
       const shown = await readRows(network, anchor.service_key, group)
       if (!shown) continue
       saved[group] = shown
@@ -34,12 +35,3 @@ export async function keepRows(network: string, anchor?: Anchor): Promise<void> 
     }
   })
 }
-
-// despiteBallots lets a review go on if a node takes too long over its ballots. The changes then stay in doubt.
-export const despiteBallots =
-  (read: Reader): Reader =>
-  path =>
-    read(path).catch(e => {
-      if (!path.startsWith('/node/ballots?')) throw e
-      return { status: 504, body: new Uint8Array() }
-    })

@@ -12,7 +12,7 @@ import { approvalsOf, consentOf } from './approval'
 import { knownOf, noteLastState } from './known'
 import { learn } from './learn'
 import type { Reader } from './node'
-import { allSeen, saveVote } from './seen'
+import { allSeen, liftBan, saveVote } from './seen'
 import type { Consent } from './tasks'
 
 const stored = (name: string): string => readFileSync(join(__dirname, '../crypto/testdata/release-0.4.0', name), 'utf8')
@@ -32,7 +32,7 @@ const read = vi.fn<Reader>(async path => {
       written: { join_policy: { code: node.written } },
     },
     '/gov/service/members': { value: [] },
-    '/gov/service/join-policy': { nodeJoinPolicy: node.txid },
+    '/gov/service/join-policy': { nodeJoinPolicy: node.txid, snp: { measurements: [node.txid] } },
     '/gov/members/proposals': { value: node.state ? [{ proposalId: id, proposalState: node.state }] : [] },
   }
   const body = utf8(JSON.stringify(bodies[path.split('?')[0]]))
@@ -139,7 +139,7 @@ async function hardwareAnchor(committed: string, digest: string): Promise<Anchor
 
 test.each([{ status: 'Invalid' }, { written: 51 }, { txid: '4.61' }])('no join policy is kept with %j', async shows => {
   await visit({ ...shows, anchor: await hardwareAnchor('4.60', 'first') })
-  expect((await seen()).join_policy).toBeUndefined()
+  expect((await seen()).baseline).toBeUndefined()
 })
 
 test('the join policy is read once for each digest, and an old one passes for no other', async () => {
@@ -149,7 +149,7 @@ test('the join policy is read once for each digest, and an old one passes for no
   expect(read).not.toHaveBeenCalled()
   const anchor = await hardwareAnchor('4.70', 'second')
   const state = (txid: string, outdated: boolean) => ({
-    join_policy: { nodeJoinPolicy: txid },
+    baseline: { shown: { nodeJoinPolicy: txid }, allowed: { nodeJoinPolicy: '4.50' } },
     join_policy_outdated: outdated,
   })
   expect(await seen()).toMatchObject(state('4.50', true))
@@ -176,23 +176,24 @@ async function followToHardware(status: string): Promise<db.Pin> {
 
 test('a join policy that the host withholds after a recovery is outdated', async () => {
   await followToHardware('Invalid')
-  expect((await allSeen())[next]).toMatchObject({ join_policy: undefined, join_policy_outdated: true })
+  expect((await allSeen())[next]).toMatchObject({ baseline: undefined, join_policy_outdated: true })
 })
 
-test('a join policy of an earlier key tells a banned machine from a new one', async () => {
+test('a ban outlasts a new key and a later join policy, until the member lifts it', async () => {
   await visit({ anchor: await hardwareAnchor('4.60', 'first') })
   await visit({ anchor: await hardwareAnchor('4.70', 'second'), txid: '4.70' })
-  await followToHardware('Committed')
-  expect((await allSeen())[next].former_policies).toMatchObject([
-    { nodeJoinPolicy: '4.50' },
-    { nodeJoinPolicy: '4.70' },
-  ])
+  await followToHardware('Committed') // which admits 4.50 again
+  const bans = async () => Reflect.get((await allSeen())[next].baseline!, 'bans')
+  expect(await bans()).toContainEqual({ kind: 'snp_measurement', value: '4.50' })
+  await expect(liftBan('bank', 'other')).rejects.toThrow('no ban with the name')
+  await liftBan('bank', '4.50')
+  expect(await bans()).toContainEqual({ kind: 'snp_measurement', value: '4.50', turn: 1 })
 })
 
 test('a forgotten pin leaves the way from a replaced key to the bans of its successor', async () => {
   await followToHardware('Committed')
   await db.dropPin('bank')
-  expect(await allSeen()).toMatchObject({ [pin.key]: { replaced_by: next }, [next]: { join_policy: {} } })
+  expect(await allSeen()).toMatchObject({ [pin.key]: { replaced_by: next }, [next]: { baseline: { shown: {} } } })
 })
 
 test('nothing is sent to a replaced key that the server shows under a new name', async () => {

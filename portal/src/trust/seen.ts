@@ -2,16 +2,11 @@
 import { withAnchor, type Anchor } from '../crypto/anchor'
 import * as db from '../crypto/db'
 import { readRows } from './rows'
-import { run, type Seen, type Vote } from './tasks'
+import { run, type Baseline, type BaselineChange, type Seen, type Vote } from './tasks'
 
 export interface OwnVote extends Vote {
   // listed is a committed state in which a node has shown the proposal.
   listed?: { seqno: number; statement?: string }
-}
-
-// JoinPolicy is attest.Policy of the Go code.
-export interface JoinPolicy {
-  snp?: { hostData?: Record<string, string> | null }
 }
 
 // Learned is the part that pins lack. Like a member's record, it outlasts them.
@@ -19,36 +14,42 @@ export interface Learned {
   anchor?: Anchor // covers the join policy, and the results of the votes that are gone from here
   at?: number
   before?: string[] // the keys that the pin had earlier. It is saved before a node is asked for the rest
-  joinPolicy?: { digest: string; content: JoinPolicy }
-  formerPolicies?: JoinPolicy[] // oldest first. They tell a banned machine from a new one
+  baseline?: Baseline
+  // Releases up to 0.6.0 have stored these two in place of a baseline.
+  joinPolicy?: { digest: string; content: object }
+  formerPolicies?: object[]
   votes?: OwnVote[]
   reported?: string // what the managed service said about the votes when a node was last asked
 }
 
 const DRAFT = 'trusted state'
-const FORMER_MAX = 32 // code that only an older join policy has admitted counts as new
 
 export const learned = async (): Promise<Record<string, Learned>> => (await db.draft(DRAFT)) ?? {}
 
-export async function changeLearned(key: string, change: (now: Learned) => Learned): Promise<void> {
+export async function changeLearned(key: string, change: (now: Learned) => Learned | Promise<Learned>): Promise<void> {
   await navigator.locks.request(DRAFT, async () => {
     const all = await learned()
-    await db.putRecord(DRAFT, { ...all, [key]: change(all[key] ?? {}) })
+    await db.putRecord(DRAFT, { ...all, [key]: await change(all[key] ?? {}) })
   })
 }
 
-// withJoinPolicy also keeps the one that it replaces, without the long texts of its security policies.
-export function withJoinPolicy(
-  { joinPolicy, formerPolicies = [] }: Learned,
-  digest: string,
-  content: JoinPolicy,
-): Learned {
-  if (!joinPolicy || joinPolicy.digest === digest) return { joinPolicy: { digest, content } }
-  const { snp } = joinPolicy.content
-  const hostData = Object.fromEntries(Object.keys(snp?.hostData ?? {}).map(data => [data, '']))
-  const former = { ...joinPolicy.content, snp: { ...snp, hostData } }
-  return { joinPolicy: { digest, content }, formerPolicies: [...formerPolicies, former].slice(-FORMER_MAX) }
-}
+// baselineAfter is for a caller of changeLearned.
+export const baselineAfter = async (key: string, change: BaselineChange): Promise<Baseline> =>
+  (await run('changeBaseline', { seen: await allSeen(), key, ...change }))[key]!
+
+// saveApproved keeps what a member has accepted by sending its share.
+export const saveApproved = (key: string, approved: Baseline) =>
+  changeLearned(key, async now => ({ ...now, baseline: await baselineAfter(key, { approved }) }))
+
+// liftBan ends a ban for all keys that a network has had.
+export const liftBan = (network: string, lift: string) =>
+  navigator.locks.request(DRAFT, async () => {
+    const pin = (await db.pin(network))!
+    const changed = await run('changeBaseline', { seen: await allSeen(), key: keysBefore(pin)[0] ?? pin.key, lift })
+    const all = await learned()
+    for (const [key, baseline] of Object.entries(changed)) all[key] = { ...all[key], baseline }
+    await db.putRecord(DRAFT, all)
+  })
 
 // saveVote remembers a yes vote, if a host would gain by dropping its result. Call it before the ballot is sent.
 export async function saveVote(network: string, key: string, proposalId: string, proposal: string): Promise<void> {
@@ -57,9 +58,10 @@ export async function saveVote(network: string, key: string, proposalId: string,
   const cast = await run('voteFor', { proposalId, proposal, settings: settings?.rows })
   if (!cast) return
   const vote = { ...cast, service: key, after: (await allSeen())[key]?.anchor?.committed }
-  await changeLearned(key, now => {
+  await changeLearned(key, async now => {
     const votes = now.votes ?? []
-    return votes.some(v => v.proposal === proposalId) ? now : { ...now, votes: [...votes, vote] }
+    if (votes.some(v => v.proposal === proposalId)) return now
+    return { ...now, votes: [...votes, vote], baseline: await baselineAfter(key, { vote }) }
   })
 }
 
@@ -70,11 +72,10 @@ const anchorsOf = (pin: db.Pin): Anchor[] =>
 
 export const ranOnHardware = (pin: db.Pin): boolean => !!pin.code || anchorsOf(pin).some(a => a.hardware)
 
-// formerPoliciesOf includes those of the service's earlier keys, because a ban outlasts a recovery.
-function formerPoliciesOf({ before = [], formerPolicies = [] }: Learned, all: Record<string, Learned>): JoinPolicy[] {
-  const inherited = before.flatMap(key => [...(all[key]?.formerPolicies ?? []), all[key]?.joinPolicy?.content])
-  return [...inherited, ...formerPolicies].filter(policy => !!policy).slice(-FORMER_MAX)
-}
+const storedOf = ({ baseline, joinPolicy, formerPolicies }: Learned): Seen['stored'] =>
+  baseline || !joinPolicy
+    ? undefined
+    : { join_policy: joinPolicy.content, join_policy_digest: joinPolicy.digest, former_policies: formerPolicies }
 
 function seenOf(key: string, pins: db.Pin[], all: Record<string, Learned>): Seen {
   const own = all[key] ?? {}
@@ -86,13 +87,15 @@ function seenOf(key: string, pins: db.Pin[], all: Record<string, Learned>): Seen
   // A relayed root can be replayed, so only a node's own response makes the state younger.
   const at = Math.max(...[own, ...states].map(s => s?.at ?? 0))
   // Up to 0.4.0, the browser never asked for the join policy. Since then, only the host can have withheld it.
-  const hasAsked = !!(own.before ?? own.joinPolicy)
+  const shown = own.baseline?.shown_digest ?? own.joinPolicy?.digest
+  const hasAsked = !!(own.before ?? shown)
   // There is no field latest, because this anchor follows each visit, and not only the member's own acts.
   return {
     anchor,
-    join_policy: own.joinPolicy?.content,
-    former_policies: formerPoliciesOf(own, all),
-    join_policy_outdated: hasAsked && !!anchor?.hardware && own.joinPolicy?.digest !== anchor.tables.join_policy,
+    baseline: own.baseline,
+    stored: storedOf(own),
+    before: own.before,
+    join_policy_outdated: hasAsked && !!anchor?.hardware && shown !== anchor.tables.join_policy,
     committed: roots[0],
     at: at ? new Date(at) : undefined,
     votes: own.votes,

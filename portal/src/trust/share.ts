@@ -11,7 +11,8 @@ import { Verifier, type EncryptedShare, type Withheld } from '../verify/verifier
 import { acceptedBy } from './accepted'
 import { knownOf } from './known'
 import { relayed } from './node'
-import { despiteBallots, savedRows } from './rows'
+import { savedRows } from './rows'
+import { saveApproved } from './seen'
 import { lostKey } from './sign'
 import { run, type Consent, type Known, type RecoveryInput, type Responses } from './tasks'
 
@@ -70,7 +71,7 @@ async function reviewOf(pin: db.Pin, by: Held, expected: Expected) {
   const input = { known, policy: expected.policy, rows: await savedRows(pin.network) }
   const responses: Responses = {}
   const verdict = await run('review', { service: pin.certificate, ...input }, async path => {
-    const response = await despiteBallots(relayed(pin.network))(path)
+    const response = await relayed(pin.network)(path)
     responses[path] = { status: response.status, body: base64(response.body) }
     return response
   })
@@ -118,6 +119,7 @@ export async function encrypt(network: string, by: Held, given?: Expected, appro
       )
     })
     const share = await verifier.share(secret, { ...options, review: { ...recorded, consent: expected.consent } })
+    if ('sealed' in share && share.baseline) await saveApproved(pin.key, share.baseline)
     return { share, pin, expected, others: await otherNetworks(network, by) }
   } finally {
     secret?.fill(0)

@@ -9,7 +9,7 @@ import { signFor } from '../signing/message'
 import { acceptedBy } from './accepted'
 import { checkSoon, pinWithFile } from './file'
 import { direct, type Reader } from './node'
-import { despiteBallots, savedRows } from './rows'
+import { savedRows } from './rows'
 import { allSeen } from './seen'
 import { Refused, run, type Decision, type RecoveryInput, type Signer } from './tasks'
 
@@ -83,7 +83,7 @@ export async function signSuccession(
         root: pin.trustFile?.seen,
         rootKey: pin.trustFile?.key,
       }
-      return run('succeed', { ...signer, ...said, previous, ...state }, despiteBallots(read))
+      return run('succeed', { ...signer, ...said, previous, ...state }, read)
     },
     approved,
   )

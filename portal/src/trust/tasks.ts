@@ -84,10 +84,23 @@ export interface Vote {
   changes?: object[]
 }
 
+// Baseline is recovery.Baseline. Only the Go code reads its other fields, and changes any.
+export interface Baseline {
+  rules?: Partial<Anchor['tables']>
+  shown_digest?: string
+}
+
+export type BaselineChange =
+  | { shown: { joinPolicy: object; tables: Anchor['tables'] } }
+  | { vote: Vote }
+  | { approved: Baseline }
+  | { lift: string }
+
 export interface Seen {
   anchor?: Anchor
-  join_policy?: object
-  former_policies?: object[]
+  baseline?: Baseline
+  stored?: { join_policy: object; join_policy_digest: string; former_policies?: object[] }
+  before?: string[]
   join_policy_outdated?: boolean
   committed?: string
   at?: Date
@@ -113,7 +126,7 @@ export interface Consent {
   replace_original?: boolean
 }
 
-// Rows has the rows of an anchor's tables, by group. Only the Go code reads a row.
+// Rows has the rows of the tables that the browser knows, by group. Only the Go code reads a row.
 export type Rows = Record<string, { digest: string; rows: object[] }>
 
 export type Responses = Record<string, { status: number; body: string }> // by path
@@ -190,6 +203,7 @@ interface Tasks {
   }): RecoveryVerdict | { recovery: null; refusal: Finding }
   nextStep(input: { progress: unknown; member: string }): 'vote' | 'share' | 'sign' | 'wait'
   settles(doubts: Finding[]): string[] | null
+  changeBaseline(input: { seen: Known['seen']; key: string } & BaselineChange): Record<string, Baseline>
   voteFor(input: { proposalId: string; proposal: string; settings?: object[] }): Vote | null
   succeed(
     input: Signer & RecoveryInput & Pick<Known, 'seen' | 'accepted'> & { rows?: Rows; root?: Root; rootKey?: string },
@@ -205,7 +219,7 @@ interface Tasks {
   }): CharterResult
 }
 
-const ROUNDS_MAX = 10_000 // each decision in a recovered ledger takes one or two
+const ROUNDS_MAX = 10_000
 const ATTEMPTS_MAX = 100
 const COMMIT_WAIT = 200 // milliseconds
 

@@ -196,6 +196,7 @@ export interface EncryptedShare {
   checked: Checked
   notices?: Finding[] | null
   accepted?: string[] | null // for the member's later steps
+  baseline?: object | null // of the new key
   error?: string
 }
 
@@ -213,6 +214,7 @@ export interface Checked {
 export interface Finding {
   kind: string
   text: string
+  bans?: string[] // that a member would have to lift
 }
 
 // RecoveryVerdict is recovery.Verdict of the Go code, for a service that is a recovery of the known one.
@@ -224,10 +226,10 @@ export interface RecoveryVerdict {
   doubts?: Finding[]
   notices?: Finding[]
   settles?: string[] // what a member who answers all doubts is not asked again
-  changed?: string[]
+  readmits?: Finding // stops the share, until the recovering service has repeated a ban
+  changed?: object[]
   lost?: number
   seen_at?: string
-  machine_unchecked?: boolean
 }
 
 // Withheld has a refusal, or doubts that need the member's consent.

@@ -73,6 +73,8 @@ func (r *round) run() (any, error) {
 		return withInput(r, nextStep)
 	case "settles":
 		return withInput(r, settles)
+	case "changeBaseline":
+		return withInput(r, changeBaseline)
 	case "voteFor":
 		return withInput(r, voteFor)
 	case "succeed":
@@ -96,8 +98,8 @@ func withInput[In, Out any](r *round, task func(*round, In) (Out, error)) (any, 
 	return task(r, in)
 }
 
-// task is suspended while the page reads a response. If it began again instead, it would verify all earlier ballots
-// again for each decision in a ledger.
+// task is suspended while the page reads a response. If it began again instead, it would verify all earlier
+// responses again.
 type task struct {
 	*round
 	resume  func() (need []string, waits bool)

@@ -4,6 +4,7 @@ package main
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -12,7 +13,6 @@ import (
 
 	"synod"
 	"synod/internal/consortium/recovery"
-	"synod/internal/consortium/signing"
 	"synod/internal/store/founding"
 	"synod/internal/store/secrets"
 	"synod/internal/store/sharekey"
@@ -73,13 +73,7 @@ func (o *shareOptions) sealReviewed(share secrets.Share) string {
 	in := o.Review.reviewInput
 	in.Service = o.ServiceCert
 	in.Known.Hardware = in.Known.Hardware || share.OnHardware()
-	recorded := &round{Gatherer: o.Review.Gatherer}
-	verdict, err := review(recorded, in)
-	if errors.Is(err, signing.ErrNeed) && in.Rows != nil {
-		// The first review has run out of time for the ballots, so they explain nothing.
-		in.Rows = nil
-		verdict, err = review(recorded, in)
-	}
+	verdict, err := review(&round{Gatherer: o.Review.Gatherer}, in)
 	if err != nil {
 		return failure(err)
 	}
@@ -90,6 +84,7 @@ func (o *shareOptions) sealReviewed(share secrets.Share) string {
 		return failure(err) // the verdict does not have this refusal
 	}
 	if err != nil {
+		verdict.Refusal = cmp.Or(verdict.Refusal, verdict.Readmits) // no answer to a doubt would send the share
 		return encode(map[string]any{"verdict": verdict})
 	}
 	err = o.checkShareKey(verdict.Recovery)
@@ -100,7 +95,7 @@ func (o *shareOptions) sealReviewed(share secrets.Share) string {
 	if err != nil {
 		return failure(err)
 	}
-	return encode(map[string]any{"sealed": sealed, "checked": verdict.Recovery, "notices": verdict.Notices, "accepted": approval.Accepted})
+	return encode(map[string]any{"sealed": sealed, "checked": verdict.Recovery, "notices": verdict.Notices, "accepted": approval.Accepted, "baseline": approval.Baseline})
 }
 
 // checkShareKey is needed because nothing signs a virtual node's statement. The managed service relays it, and

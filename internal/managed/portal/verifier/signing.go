@@ -3,7 +3,6 @@
 package main
 
 import (
-	"cmp"
 	"fmt"
 
 	"synod"
@@ -31,9 +30,12 @@ func (s *signer) input() (signing.Input, error) {
 
 type reviewInput struct {
 	judgement
-	Service string         `json:"service"` // the reported certificate
-	Known   recovery.Known `json:"known"`
-	Rows    savedRows      `json:"rows"`
+	Service string `json:"service"` // the reported certificate
+	Known   struct {
+		recovery.Known
+		Seen allSeen `json:"seen"`
+	} `json:"known"`
+	Rows savedRows `json:"rows"`
 }
 
 func review(r *round, in reviewInput) (*recovery.Verdict, error) {
@@ -45,7 +47,7 @@ func review(r *round, in reviewInput) (*recovery.Verdict, error) {
 	if err != nil {
 		return nil, err
 	}
-	known := in.Known
+	known := in.Known.Known
 	// The review demands the browser's state of each key in the ledger's history, whichever the node names.
 	// But no code may get a share of hardware on the node's word.
 	if known.Key == "" && offer.Ledger() != nil && !o.Policy.NamesCode() {
@@ -54,18 +56,21 @@ func review(r *round, in reviewInput) (*recovery.Verdict, error) {
 	return signing.Judge(&r.Gatherer, offer, signing.Facts{Known: known, State: stateOf(in.Known.Seen, in.Rows), Options: o})
 }
 
-// savedRows has the rows of the browser's newest anchor, by group. Package majority compares them with that anchor's digests.
+// savedRows has the rows that the browser knows, by group. Package signing compares them with their digests.
 type savedRows map[string]struct {
 	Rows []founding.Row `json:"rows"`
 }
 
 // stateOf reads the browser's trusted state, which a page passes as a whole.
-func stateOf(all map[string]*recovery.Seen, saved savedRows) signing.State {
-	state := signing.State{Seen: func(key string) (*recovery.Seen, error) { return cmp.Or(all[key], &recovery.Seen{}), nil }}
-	if saved != nil {
-		state.Rows = func(group, _ string) []founding.Row { return saved[group].Rows }
+func stateOf(all allSeen, saved savedRows) signing.State {
+	return signing.State{
+		Seen: func(key string) (*recovery.Seen, error) {
+			seen := all[key].Seen
+			seen.Baseline = all.baselineOf(key)
+			return &seen, nil
+		},
+		Rows: func(group, _ string) []founding.Row { return saved[group].Rows },
 	}
-	return state
 }
 
 // settles is for an approval of 0.5.0, which has its doubts, but not Verdict.Settles.
@@ -84,12 +89,12 @@ func nextStep(_ *round, in progressInput) (recovery.Step, error) {
 
 type successionInput struct {
 	signer
-	Previous   string                    `json:"previous"`
-	Seen       map[string]*recovery.Seen `json:"seen"`
-	Rows       savedRows                 `json:"rows"`
-	Root       *receipt.SignedRoot       `json:"root"` // the newest that the browser has verified
-	RootKey    string                    `json:"rootKey"`
-	AcceptLoss uint64                    `json:"acceptLoss"`
+	Previous   string              `json:"previous"`
+	Seen       allSeen             `json:"seen"`
+	Rows       savedRows           `json:"rows"`
+	Root       *receipt.SignedRoot `json:"root"` // the newest that the browser has verified
+	RootKey    string              `json:"rootKey"`
+	AcceptLoss uint64              `json:"acceptLoss"`
 	// Accepted has the Settles of the verdict that the member has accepted for its vote or its share.
 	Accepted        []string `json:"accepted"`
 	AcceptChanges   string   `json:"acceptChanges"`

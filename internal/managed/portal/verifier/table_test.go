@@ -122,8 +122,7 @@ func TestTableOfRecoveries(t *testing.T) {
 	}
 	touchSources(t)
 	var runs []browserRun
-	voted := []*recoveries.Story{recoveries.Voted(tier.Size(t, "decisions", 5, 50), false).Story(), recoveries.Voted(2, true).Story()}
-	for _, story := range append(recoveries.Stories(t, recoveries.Browser), voted...) {
+	for _, story := range recoveries.Stories(t, recoveries.Browser) {
 		runs = append(runs, browserRun{story, story.Recovering, story.Story().Recovering, story.Story().Recovering})
 	}
 	results := playInBrowser(t, runs)

@@ -17,11 +17,12 @@ export interface Database {
 // Responses has a node's responses by path, with bodies in base64.
 export type Responses = Record<string, { status: number; body: string }>
 
-// withoutKeepers completes recorded responses. The review of 0.4.0 did not read members, keepers and proposals.
+// withoutKeepers completes recorded responses. The review of 0.4.0 did not read members, keepers, proposals and rows.
 export const withoutKeepers = (recorded: Responses): Responses => ({
   '/gov/service/members?api-version=2024-07-01': { status: 200, body: btoa('{"value":[]}') },
   '/gov/service/keepers?api-version=2024-07-01': { status: 200, body: btoa('{"value":[]}') },
   '/gov/members/proposals?api-version=2024-07-01': { status: 200, body: btoa('{"value":[]}') },
+  '/node/founding?rows=users': { status: 200, body: btoa('{}') },
   ...recorded,
 })
 

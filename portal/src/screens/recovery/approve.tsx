@@ -38,7 +38,8 @@ export function Approve(p: Props) {
   const proven = review && canApprove(review, p.trust.pin)
   return (
     <Panel title="Your part">
-      {review?.refusal && <Refusal finding={review.refusal} />}
+      {review?.refusal && <Refusal finding={review.refusal} network={p.n.name} />}
+      {review?.readmits && <Refusal finding={review.readmits} network={p.n.name} />}
       {((review?.refusal && review.refusal.kind !== 'banned') || policy !== undefined) && (
         <Drop label="Your policy file" onFiles={async ([f]) => setPolicy(f && (await readBase64(f)))} />
       )}

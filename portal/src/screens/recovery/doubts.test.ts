@@ -18,7 +18,8 @@ const draw = (lost: number, kinds: string[], ballots?: unknown) => {
 
 test.each([
   [0, [], undefined],
-  [7, ['loss', 'tables', 'vote'], 'I accept the loss of 7 transactions'],
+  [7, ['loss', 'vote'], 'I accept the loss of 7 transactions'],
+  [7, ['loss', 'tables'], 'I have discussed these warnings with other members, and accept the loss of 7 transactions'],
   [7, ['loss', 'machine'], 'are not banned, and may get my share. I also accept the loss of 7 transactions'],
   [0, ['vote', 'undecided_ban'], 'are not banned, and may get my share<'],
   [7, ['fork'], 'I have discussed these warnings with other members, and accept the loss of 7 transactions'],
@@ -31,8 +32,10 @@ test.each([
 })
 
 test('a ban has its way out, and no box', () => {
-  const shown = renderToStaticMarkup(createElement(Refusal, { finding: { kind: 'banned', text: 'it is banned' } }))
-  expect(shown).toMatch(/It is banned.*recover on an allowed machine.*votes in the recovering service/)
+  const shown = renderToStaticMarkup(
+    createElement(Refusal, { finding: { kind: 'banned', text: 'it is banned' }, network: 'bank' }),
+  )
+  expect(shown).toMatch(/It is banned.*recover on an allowed machine/)
   expect(shown).not.toContain('<input')
 })
 

@@ -1,10 +1,12 @@
 // The doubts of a verdict, and the member's answer to them.
+import * as commands from '../../commands'
 import { DescribedMark } from '../../network/described'
 import type { Cast } from '../../trust/ballots'
 import type { Consent } from '../../trust/tasks'
-import { Check, Notice, Time, count, plain } from '../../ui/ui'
+import { Check, Cli, Notice, Time, count, plain } from '../../ui/ui'
 import { sentence } from '../../verify/steps'
 import type { Finding, Withheld } from '../../verify/verifier'
+import { LiftBans } from './lift'
 
 type Verdict = Withheld['verdict']
 
@@ -12,8 +14,8 @@ export const REPLACE_ORIGINAL = 'Replace the original with this copy: its client
 
 const isCopy = (v: Verdict): boolean => !!v.doubts?.some(d => d.kind === 'copy')
 const hasOthers = (v: Verdict): boolean => !!v.doubts?.some(d => d.kind !== 'copy')
-// An older ledger has other tables and lacks votes, so these are parts of a loss.
-const OF_LOSS = ['loss', 'tables', 'vote', 'unseen_result', 'copy']
+// An older ledger lacks votes, so these are parts of a loss.
+const OF_LOSS = ['loss', 'vote', 'unseen_result', 'copy']
 const isOnlyLoss = (v: Verdict): boolean => !!v.lost && !!v.doubts?.every(d => OF_LOSS.includes(d.kind))
 const isOfMachine = (v: Verdict): boolean => !!v.doubts?.some(d => d.kind === 'machine' || d.kind === 'undecided_ban')
 const hasRead = (v: Verdict, c: Consent): boolean => c.verdict === v.id && c.loss === v.lost
@@ -32,17 +34,25 @@ export const Notices = ({ list }: { list?: Finding[] | null }) =>
 
 export const WayOut = () => (
   <p className="prose">
-    <b>Send this node no share.</b> Nothing on this page accepts a ban: have the operator recover on an allowed machine.
-    If members want to lift the ban, each of them confirms the new identity, and votes in the recovering service to
-    allow this machine and its code.
+    <b>Send this node no share.</b> No answer on this page accepts a ban: have the operator recover on an allowed
+    machine.
   </p>
 )
 
 // Refusal has no box, because no consent answers it.
-export const Refusal = ({ finding }: { finding: Finding }) => (
+export const Refusal = ({ finding, network }: { finding: Finding; network: string }) => (
   <Notice tone={finding.kind === 'banned' ? 'failed' : 'attention'}>
     <Notices list={[finding]} />
     {finding.kind === 'banned' && <WayOut />}
+    {finding.kind === 'readmits' && (
+      <>
+        <p className="prose">
+          Your share waits until members have repeated the ban in the recovering service. This command proposes that:
+        </p>
+        <Cli line={commands.approveRecovery()} />
+      </>
+    )}
+    {finding.bans && <LiftBans network={network} names={finding.bans} />}
   </Notice>
 )
 
@@ -81,8 +91,8 @@ export const Answer = ({ to, value, onChange }: { to: Question; value: boolean; 
 
 // Warning has all doubts in one box. The texts of a loss only repeat its number, with transactions' IDs.
 function Warning({ verdict, ballots = [] }: { verdict: Verdict; ballots?: Cast[] }) {
-  const { doubts = [], lost, machine_unchecked } = verdict
-  if (!doubts.length && !machine_unchecked) return null
+  const { doubts = [], lost } = verdict
+  if (!doubts.length) return null
   const losses = doubts.filter(d => d.kind === 'loss' && lost)
   return (
     <Notice tone="attention">
@@ -106,11 +116,6 @@ function Warning({ verdict, ballots = [] }: { verdict: Verdict; ballots?: Cast[]
         </p>
       ))}
       <Notices list={doubts.filter(d => !losses.includes(d))} />
-      {machine_unchecked && (
-        <p className="prose">
-          This browser has not read the join policy, so it cannot tell whether members have banned this code or machine.
-        </p>
-      )}
       {losses.length > 0 && (
         <details>
           <summary>Which transactions</summary>

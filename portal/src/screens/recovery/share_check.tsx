@@ -65,7 +65,7 @@ export function CheckRecovery({
       )}
       <Field label="Fingerprint of the lost service, 64 hex digits" value={previous} onChange={setPrevious} />
       {verdict.refusal ? (
-        <Refusal finding={verdict.refusal} />
+        <Refusal finding={verdict.refusal} network={pin.network} />
       ) : (
         <Doubts verdict={verdict} consent={consent} onChange={setConsent} beside={!before.length} />
       )}

@@ -88,7 +88,7 @@ async function approve({ approval, policy }: Story): Promise<string> {
   await setApproval('bank', key.memberId, { ...reviewed, consent: {} })
   await carryOn('bank', approval.key)
   await signNothingMore('bank', key.memberId, approval.key) // so that the single step is the member's first
-  return textOf(reviewed.doubts, reviewed.notices)
+  return reviewed.readmits?.text ?? textOf(reviewed.doubts, reviewed.notices)
 }
 
 async function send({ share, pin }: Ready): Promise<void> {

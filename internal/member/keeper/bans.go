@@ -1,0 +1,110 @@
+package keeper
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"synod/client"
+	"synod/internal/consortium/delegation"
+	"synod/internal/consortium/recovery"
+	"synod/internal/member/monitor"
+)
+
+// noteBans saves those for which the member has voted. It refuses now if they would stop the keeper in the next recovery.
+func (k *Keeper) noteBans(ctx context.Context, cl *client.Client, state *monitor.State) error {
+	anchor, own := &state.Baseline.Anchor, k.options.ownState()
+	if !k.isOnHardware(state) {
+		return nil
+	}
+	if k.votesSeenAt != state.Baseline.Votes.Digest { // that file has the whole application
+		supported, err := state.Baseline.Votes.Supported(k.options.Dir)
+		for _, p := range supported {
+			err = errors.Join(err, own.SaveBans(ctx, cl, p.ID, p.Text))
+		}
+		if err != nil {
+			return errors.Join(errRecords, err)
+		}
+		k.votesSeenAt = state.Baseline.Votes.Digest
+	}
+	b, err := own.Baseline(anchor.ServiceKey)
+	if err != nil {
+		return errors.Join(errRecords, err)
+	}
+	bans := b.Contradicted(anchor.Open)
+	if len(bans) > 0 {
+		return refuse(delegation.RemedyAccept, "the join policy admits what the keeper knows as banned. If members want that, add --lift %s", recovery.Names(bans)[0])
+	}
+	return nil
+}
+
+func (k *Keeper) isOnHardware(state *monitor.State) bool {
+	return k.settings.Hardware || state.Baseline.Anchor.Hardware
+}
+
+// lastPoll returns what the keeper knows of the lost service. The member's bans and undecided votes bind its keeper too.
+func (k *Keeper) lastPoll(state *monitor.State) (*recovery.Seen, error) {
+	anchor := &state.Baseline.Anchor
+	lost := &recovery.Seen{Anchor: anchor}
+	if !k.isOnHardware(state) {
+		return lost, nil
+	}
+	b, err := k.options.ownState().Baseline(anchor.ServiceKey)
+	if err != nil {
+		return nil, errors.Join(errRecords, err)
+	}
+	b.Accept(anchor.Tables, state.Baseline.JoinPolicy)
+	supported, err := state.Baseline.Votes.Supported(k.options.Dir)
+	if err != nil {
+		return nil, errors.Join(errRecords, err)
+	}
+	var votes []recovery.Vote
+	for _, p := range supported {
+		vote := recovery.VoteFor(p.ID, p.Text, nil)
+		if vote != nil {
+			b.Vote(*vote) // in case the keeper has stopped before noteBans
+			votes = append(votes, *vote)
+		}
+	}
+	for _, dir := range k.stateDirs() {
+		seen, err := dir.Seen(anchor.ServiceKey)
+		if err != nil {
+			return nil, errors.Join(errRecords, err)
+		}
+		// A proposal that the last poll lacks may be decided, but the host may also have delayed it until after that poll.
+		votes = append(votes, seen.Votes...)
+		b.AddBans(seen.Baseline)
+	}
+	for _, vote := range votes {
+		lost.Votes = append(lost.Votes, vote.WithoutKnownActions()) // any other open vote would call a person after each outage
+	}
+	lost.Baseline = b
+	return lost, nil
+}
+
+// Lift ends bans for a keeper, which may keep running. These may be bans that only the member's own state has.
+func Lift(ctx context.Context, o Options, names []string) error {
+	settings, err := o.load()
+	if err != nil {
+		return err
+	}
+	k, err := load(o, settings)
+	if err != nil {
+		return err
+	}
+	key, err := monitor.Directory(o.Dir).PolledKey()
+	if err != nil {
+		return err
+	}
+	for _, dir := range k.stateDirs() {
+		known, err := dir.Baseline(key)
+		if err != nil {
+			return fmt.Errorf("read the bans: %w", err)
+		}
+		err = o.ownState().UpdateBaseline(ctx, key, func(b *recovery.Baseline) { b.AddBans(known) })
+		if err != nil {
+			return err
+		}
+	}
+	return o.ownState().Lift(ctx, key, names)
+}

@@ -1,0 +1,28 @@
+// The act with which a member ends a ban in this browser. No vote and no other answer does that.
+import { useState } from 'react'
+import { liftBan } from '../../trust/seen'
+import { Button, Field, ProblemView, plain } from '../../ui/ui'
+
+export function LiftBans({ network, names }: { network: string; names: string[] }) {
+  const [typed, setTyped] = useState('')
+  const [lifted, setLifted] = useState<string>()
+  const [error, setError] = useState<unknown>()
+  const name = typed.trim()
+  const lift = () => liftBan(network, name).then(() => setLifted(name), setError)
+  return (
+    <details>
+      <summary>Lift a ban in this browser</summary>
+      <p className="prose">Do this only if the other members have told you that they allow the value again.</p>
+      {names.map(each => (
+        <p key={each} className="comparison">
+          <code>{plain(each)}</code>
+        </p>
+      ))}
+      <Field label="The ban to lift, as it is written above" value={typed} onChange={setTyped} />
+      {error !== undefined && <ProblemView error={error} />}
+      <Button danger disabled={!names.includes(name) || name === lifted} onPress={() => void lift()}>
+        {name === lifted ? 'Lifted' : 'Lift this ban'}
+      </Button>
+    </details>
+  )
+}
