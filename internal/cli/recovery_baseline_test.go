@@ -94,3 +94,27 @@ func TestMemberWhoMissedAVoteOnFirmwareIsAsked(t *testing.T) {
 	s.does("m1", approveOnce+"--as m1") // the deciding voter
 	wantText(t, s.opensAfterAQuestion("m0", "m2"), neverAllowed)
 }
+
+// m2 ends its approval of a restore only after the others have opened it, and have banned firmware there.
+// The host then offers the ledger from before the restore, on that firmware.
+func TestAcceptedLossHidesNoLaterBan(t *testing.T) {
+	const anyLoss = "--accept-loss 1000"
+	for text, comesEarly := range map[string]bool{isBanned: true, "a key that this ledger lacks": false} {
+		t.Run(text, func(t *testing.T) {
+			s := newApart(t)
+			s.allLook()
+			s.backUp("A", "backup")
+			s.allLook()
+			s.reboot("backup", "B", 'a')
+			if comesEarly {
+				s.does("m2", approveOnce+"--as m2 "+anyLoss)
+			}
+			s.approveBy(anyLoss, "m0", "m1")
+			s.decide("m1", s.propose("m0", raiseFirmware))
+			s.does("m2", approveOnce+"--as m2 "+anyLoss)
+			s.does("m2", "status --as m2")
+			s.reboot("A", "fork", 'a')
+			s.stops("m2", approveOnce+anyLoss, text)
+		})
+	}
+}

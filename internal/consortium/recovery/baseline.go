@@ -225,6 +225,9 @@ func (b *Baseline) Inherit(key string, earlier Baseline) {
 func (b *Baseline) Approve(approved Baseline) {
 	own := *b
 	*b = approved
+	if approved.Shown == nil && own.Rules == approved.Rules { // an earlier step has read the join policy, which an open service does not offer
+		b.Shown, b.ShownDigest = own.Shown, own.ShownDigest
+	}
 	b.Voted = slices.Compact(slices.Sorted(slices.Values(slices.Concat(approved.Voted, own.Voted))))
 	b.merge(own.Bans)
 }

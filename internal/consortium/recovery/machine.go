@@ -155,7 +155,23 @@ func (r *review) checkMachine(step founded, claims attest.Claims) *Finding {
 		r.doubt(found)
 		return nil
 	}
+	r.compareDropped(step)
 	return r.refusedByLedger(step)
+}
+
+// compareDropped is needed because the first join policy after an accepted loss makes no bans. A number accepts a
+// fork, and must not accept a machine.
+func (r *review) compareDropped(step founded) {
+	for _, key := range r.dropped {
+		shown := r.known.seenOf(key).Baseline.Shown
+		if shown == nil {
+			continue
+		}
+		reason := step.refusedBy(shown, r.options)
+		if reason != "" {
+			r.doubt(finding(Machine, "under a key that this ledger lacks, you have seen a join policy that does not admit the recovering node (%s), so %s", reason, stake))
+		}
+	}
 }
 
 // refusedByLedger takes the node's word for a ban that the member has missed. On broken firmware that word is worth nothing,

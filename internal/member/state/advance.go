@@ -106,7 +106,7 @@ func (d Dir) AcceptLoss(ctx context.Context, cl *client.Client, policy *evidence
 	}
 	err = d.locked(ctx, v.inheritBaseline)
 	if err == nil {
-		err = d.locked(ctx, func() error { return d.reset(&v.watch.Anchor, v.marks()) })
+		err = d.locked(ctx, func() error { return d.reset(&v.watch.Anchor, v.marks(), v.conflict != nil) })
 	}
 	if err != nil {
 		return err
@@ -129,14 +129,18 @@ func (d Dir) ReplaceAnchor(ctx context.Context, a *founding.Anchor, earlier []st
 		if err != nil {
 			return err
 		}
-		return d.reset(a, marks)
+		return d.reset(a, marks, true)
 	})
 }
 
 // reset gives up marks. The anchor goes first, so that a crash leaves the conflict, and the member repeats the command.
-func (d Dir) reset(a *founding.Anchor, marks []mark) error {
+//
+// Without a conflict, the baseline's join policy is of the same history, so what the next one lacks is banned.
+func (d Dir) reset(a *founding.Anchor, marks []mark, conflicts bool) error {
 	err := d.changeBaseline(a.ServiceKey, func(b *recovery.Baseline) error {
-		b.Rewind()
+		if conflicts {
+			b.Rewind()
+		}
 		return nil
 	})
 	if err == nil {
