@@ -156,7 +156,18 @@ func (r *review) checkMachine(step founded, claims attest.Claims) *Finding {
 		return nil
 	}
 	r.compareDropped(step)
+	r.compareOpenVotes(step)
 	return r.refusedByLedger(step)
+}
+
+// compareOpenVotes is for the votes that compareVote passes over, such as a keeper's. The bans may lack their effect:
+// none names the end of a grace period, and a keeper may have lifted an earlier ban of the same value.
+func (r *review) compareOpenVotes(step founded) {
+	for _, vote := range r.votes {
+		if len(vote.Actions) == 0 && changesJoinPolicy(vote.Changes) && step.refusedBy(policyAfter(r.baseline.Allowed, vote.Changes), r.options) != "" {
+			r.doubt(finding(UndecidedBan, "you have voted in proposal %s to ban the machine or the code of the recovering node. If the ban has passed, %s", words.ShortID(vote.Proposal), stake))
+		}
+	}
 }
 
 // compareDropped is needed because the first join policy after an accepted loss makes no bans. A number accepts a

@@ -32,7 +32,7 @@ const (
 	Tables       Kind = "tables"        // digests differ from the anchor's
 	JoinPolicy   Kind = "join_policy"   // so does that of the join policy, to which a recovery adds its own code
 	Machine      Kind = "machine"       // the member's baseline does not allow a node's code or machine
-	UndecidedBan Kind = "undecided_ban" // the member has voted to ban code that it could not read
+	UndecidedBan Kind = "undecided_ban" // the member has voted for a ban that no Ban expresses
 	OwnVote      Kind = "vote"          // a Vote has not passed in this ledger
 	UnseenResult Kind = "unseen_result" // the digests do not tell whether it has
 	Copy         Kind = "copy"          // see CopyMark

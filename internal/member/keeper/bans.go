@@ -82,6 +82,24 @@ func (k *Keeper) lastPoll(state *monitor.State) (*recovery.Seen, error) {
 	return lost, nil
 }
 
+// addLaterBans adds what the last poll admits, and a join policy that the member has read since does not.
+// The member's own bans lack what it has never seen allowed.
+func (k *Keeper) addLaterBans(state *monitor.State, b *recovery.Baseline) error {
+	anchor := &state.Baseline.Anchor
+	for _, dir := range k.stateDirs() {
+		seen, err := dir.Seen(anchor.ServiceKey)
+		if err != nil {
+			return errors.Join(errRecords, err)
+		}
+		if seen.Baseline.Shown != nil && !seen.JoinPolicyOutdated && seen.Committed.SeqNo > anchor.Committed.SeqNo {
+			since := recovery.Baseline{Shown: b.Allowed}
+			since.See(seen.Baseline.Shown, seen.Baseline.ShownDigest)
+			b.AddBans(since)
+		}
+	}
+	return nil
+}
+
 // Lift ends bans for a keeper, which may keep running. These may be bans that only the member's own state has.
 func Lift(ctx context.Context, o Options, names []string) error {
 	settings, err := o.load()

@@ -39,6 +39,10 @@ func (k *Keeper) check(ctx context.Context, n *node, state *monitor.State) (appr
 	if err != nil {
 		return approved{}, err
 	}
+	err = k.addLaterBans(state, &lost.Baseline)
+	if err != nil {
+		return approved{}, err
+	}
 	facts := k.facts(state, lost)
 	facts.Hosts = k.presentHosts(state)
 	for _, a := range seen {
