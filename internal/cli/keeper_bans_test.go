@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"regexp"
 	"testing"
 	"time"
 
@@ -50,4 +51,17 @@ func TestKeeperKeepsToItsMembersLaterJoinPolicy(t *testing.T) {
 	s.reboot("A", "B", 'b')
 	s.env["XDG_STATE_HOME"], s.sameUser = "home-m0", true
 	s.holdsBack("^blocked.*"+isBanned+" or its code: the measurement", "k0")
+}
+
+// Only the keeper on the member's machine has seen the ban.
+func TestMemberCanLiftABanOfItsKeeper(t *testing.T) {
+	s := newApart(t)
+	s.setUpKeepers()
+	s.decide("m1", s.propose("m0", raiseFirmware))
+	s.until("^ready", "k2")
+	s.reboot("A", "B", 'a')
+	refusal, _ := s.on("m2", approveOnce+"--as m2")
+	wantText(t, refusal, isBanned)
+	s.does("m2", regexp.MustCompile(`recovery lift \S+`).FindString(refusal))
+	s.stops("m2", approveOnce, neverAllowed)
 }

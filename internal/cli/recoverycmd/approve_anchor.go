@@ -1,10 +1,13 @@
 package recoverycmd
 
 import (
+	"context"
+	"errors"
 	"path/filepath"
 
 	"synod/internal/cli/command"
 	"synod/internal/consortium/recovery"
+	"synod/internal/consortium/signing"
 	"synod/internal/member/state"
 )
 
@@ -25,6 +28,21 @@ func (a *approveCommand) newestSeen(key string) (*recovery.Seen, error) {
 		}
 	}
 	return seen, nil
+}
+
+// saveKeepersBans takes the error of a review. A member can lift only a ban that its own state has.
+func (a *approveCommand) saveKeepersBans(ctx context.Context, err error) {
+	refusal, ok := errors.AsType[*signing.Error](err)
+	if !ok || len(refusal.Bans) == 0 {
+		return
+	}
+	seen, err := a.newestSeen(a.lost)
+	if err == nil {
+		err = a.env.State().UpdateBaseline(ctx, a.lost, func(b *recovery.Baseline) { b.AddBans(seen.Baseline) })
+	}
+	if err != nil {
+		command.Warn(a.env, "%s", state.NotSaved(err))
+	}
 }
 
 // keeperSeen only warns if a file cannot be read: the keeper may run as another user.

@@ -137,6 +137,7 @@ func (a *approveCommand) checkAll(ctx context.Context) error {
 func (a *approveCommand) checkFor(ctx context.Context, m *approver) error {
 	reviewed, err := a.recordsOf(m.signer).Review(ctx, a.wanted(a.lost))
 	if err != nil {
+		a.saveKeepersBans(ctx, err)
 		return a.repeatBans(ctx, m, err)
 	}
 	m.Reviewed = reviewed
