@@ -6,7 +6,7 @@ GO            ?= go
 ifeq ($(findstring -trimpath,$(GOFLAGS)),)
 export GOFLAGS := $(shell $(GO) env GOFLAGS) -trimpath -gcflags=all=-dwarf=false '-toolexec=env GOGC=400 GOMEMLIMIT=2GiB'
 endif
-GOLANGCI_LINT ?= .cache/golangci-lint-v2.15.0/golangci-lint
+GOLANGCI_LINT ?= .cache/golangci-lint-v2.16.0/golangci-lint
 GOVULNCHECK   ?= golang.org/x/vuln/cmd/govulncheck@v1.11.0
 export CORES  ?= $(shell nproc)
 FUZZTIME      ?= 30s

@@ -1,6 +1,6 @@
 module synod/tools/etcd-bench
 
-go 1.26
+go 1.27.0
 
 require (
 	go.etcd.io/etcd/client/v3 v3.6.5

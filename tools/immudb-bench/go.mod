@@ -1,6 +1,6 @@
 module synod/tools/immudb-bench
 
-go 1.26
+go 1.27.0
 
 require (
 	github.com/codenotary/immudb v1.5.0

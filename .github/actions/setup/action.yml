@@ -8,4 +8,4 @@ runs:
         go-version: "1.27.5" # RELEASE_GO in the Makefile, so that CI tests what a release ships
     - uses: actions/setup-node@v7
       with:
-        node-version: 22
+        node-version: 26

@@ -42,8 +42,10 @@ func (l *Listener) http2Server() (*http.Server, *http2.Server, error) {
 		// even larger heads, the library closes the session. Only one head arrives at a
 		// time in a session. Those of its streams are within the limit.
 		MaxHeaderBytes: 2 * l.cfg.headMax(),
+		// The library would refuse more than 500 headers with a page of HTML, whatever the
+		// interface's own limit is. MaxHeaderBytes still bounds the memory of a head.
+		MaxHeaderValueCount: 2 * l.cfg.headMax(),
 	}
-	liftHeaderCount(base)
 	server := &http2.Server{
 		MaxConcurrentStreams:     l.cfg.HTTP2.MaxStreams,
 		MaxReadFrameSize:         l.cfg.HTTP2.MaxFrame,
@@ -88,9 +90,10 @@ func (c *conn) serveHTTP2(ctx context.Context, h Handler) {
 		return
 	}
 	c.beginHTTP2(base)
+	// With a BaseConfig, the library would serve the session on a copy, which goAway cannot reach.
 	//nolint:staticcheck // deprecated for net/http's own server, which cannot be given one connection without ALPN
 	server.ServeConn(under, &http2.ServeConnOpts{
-		Context: ctx, BaseConfig: sessionConfig(base), Handler: &streams{c, h}, SawClientPreface: true,
+		Context: ctx, Handler: &streams{c, h}, SawClientPreface: true,
 	})
 }
 

@@ -79,6 +79,6 @@ def _seen_at(members: str) -> int:
     return _parse.field(_parse.document(base64.b64decode(body)), "at", int)
 
 
-@lru_cache(maxsize=16)  # not cached_property: before Python 3.12 it has a lock, which a forked child could inherit held
+@lru_cache(maxsize=16)
 def _fingerprint(certificate: str) -> str:
     return _x509.fingerprint(_x509.service(certificate))
