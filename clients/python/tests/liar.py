@@ -6,7 +6,7 @@ import ssl
 import threading
 from collections.abc import Callable
 from dataclasses import dataclass, field
-from datetime import datetime, timedelta, timezone
+from datetime import UTC, datetime, timedelta
 from hashlib import sha256
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from ipaddress import ip_address
@@ -27,11 +27,11 @@ class Identity:
     """A key with its certificate."""
 
     def __init__(
-        self, issuer: "Identity | None" = None, ca: bool = True, address: str = "127.0.0.1", key: ec.EllipticCurvePrivateKey | None = None
+        self, issuer: Identity | None = None, ca: bool = True, address: str = "127.0.0.1", key: ec.EllipticCurvePrivateKey | None = None
     ) -> None:
         self.key: ec.EllipticCurvePrivateKey = key or ec.generate_private_key(ec.SECP256R1())
         self.name = x509.Name([x509.NameAttribute(x509.NameOID.COMMON_NAME, token_hex(8))])
-        issuer, now = issuer or self, datetime.now(timezone.utc)
+        issuer, now = issuer or self, datetime.now(UTC)
         builder = x509.CertificateBuilder(issuer.name, self.name, self.key.public_key(), 1, now - timedelta(1), now + timedelta(1))
         builder = builder.add_extension(x509.BasicConstraints(ca, None), True)
         builder = builder.add_extension(x509.SubjectAlternativeName([x509.IPAddress(ip_address(address))]), False)

@@ -13,7 +13,7 @@ from dataclasses import replace
 from io import BytesIO
 from itertools import islice
 from pathlib import Path
-from typing import Any, TypeVar
+from typing import Any
 from unittest import mock
 
 import httpx
@@ -24,7 +24,6 @@ from synod_client import CommitError, ConnectError, HistoryError, IdentityError,
 from synod_client._attempt import Deadline
 from synod_client._trust import Verdict
 
-E = TypeVar("E", bound=synod_client.Error)
 Honest = Callable[[], Response]
 
 logging.getLogger("synod_client").addHandler(logging.NullHandler())  # most tests make a node fail
@@ -64,7 +63,7 @@ class Case(unittest.TestCase):
         self.addCleanup(service.close)
         return service
 
-    def fails(self, error: type[E], kind: str, call: Callable[..., object], *args: Any, **options: Any) -> E:
+    def fails[E: synod_client.Error](self, error: type[E], kind: str, call: Callable[..., object], *args: Any, **options: Any) -> E:
         with self.assertRaises(error) as caught:
             call(*args, **options)
         self.assertEqual(caught.exception.kind, kind, caught.exception)

@@ -4,15 +4,13 @@ import asyncio
 import ssl
 from collections.abc import AsyncIterator, Awaitable, Callable, Iterator
 from contextlib import contextmanager
-from typing import Any, TypeVar
+from typing import Any
 
 import anyio
 import anyio.to_thread
 import httpx
 
 from ._runtime import LIMITS, Channel, Check, Semaphore, Trace, Wire, Wires, WithoutCookies
-
-T = TypeVar("T")
 
 _THREADS_MAX = 16
 
@@ -98,7 +96,7 @@ class AsyncioRuntime:
         # Not anyio's default limiter: a slow disk would take the threads of a web framework's handlers.
         self._threads = anyio.CapacityLimiter(_THREADS_MAX)
 
-    async def complete(self, work: Callable[..., Awaitable[T]], *args: Any) -> T:
+    async def complete[T](self, work: Callable[..., Awaitable[T]], *args: Any) -> T:
         """Runs a part of the protocol in a task of its own.
 
         asyncio delivers a cancellation only once. If it coincides with one of httpx's own, it can get lost, and the call would
@@ -137,10 +135,10 @@ class AsyncioRuntime:
         finally:
             timer.cancel()
 
-    async def offload(self, function: Callable[..., T], *args: Any) -> T:
+    async def offload[T](self, function: Callable[..., T], *args: Any) -> T:
         return await anyio.to_thread.run_sync(function, *args, abandon_on_cancel=True, limiter=self._threads)
 
-    async def resolve(self, value: Awaitable[T]) -> T:
+    async def resolve[T](self, value: Awaitable[T]) -> T:
         return await value
 
     async def pause(self, seconds: float) -> None:

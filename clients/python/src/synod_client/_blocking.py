@@ -8,7 +8,7 @@ import weakref
 from collections.abc import Awaitable, Callable, Coroutine, Iterator
 from contextlib import contextmanager, suppress
 from functools import partial
-from typing import Any, TypeVar, cast
+from typing import Any, cast
 
 import httpx
 
@@ -16,10 +16,8 @@ from . import _process, _standby
 from ._process import PerProcess
 from ._runtime import LIMITS, Channel, Check, Semaphore, Trace, Wire, Wires, WithoutCookies
 
-T = TypeVar("T")
 
-
-def complete(work: Awaitable[T]) -> T:
+def complete[T](work: Awaitable[T]) -> T:
     """Runs a coroutine that waits only through this runtime."""
     try:
         next(work.__await__())
@@ -179,10 +177,10 @@ class BlockingRuntime:
         finally:
             alarm.stop()
 
-    async def offload(self, function: Callable[..., T], *args: Any) -> T:
+    async def offload[T](self, function: Callable[..., T], *args: Any) -> T:
         return function(*args)
 
-    async def resolve(self, value: Awaitable[T]) -> T:
+    async def resolve[T](self, value: Awaitable[T]) -> T:
         if isinstance(value, Coroutine):
             value.close()
         raise TypeError("the token's function is async: use connect_async, or a plain function")

@@ -103,7 +103,7 @@ class Message:
     signature: bytes
 
     @classmethod
-    def parse(cls, data: bytes) -> "Message":
+    def parse(cls, data: bytes) -> Message:
         """Reads a tagged message that names its algorithm, or raises ValueError."""
         if bounded(data)[:2] != _TAG + b"\x84":
             raise ValueError("it is not a tagged COSE_Sign1 message")

@@ -7,7 +7,7 @@ import os
 import re
 from collections.abc import Collection, Iterator, Mapping
 from contextlib import contextmanager
-from typing import Any, TypeVar
+from typing import Any
 
 from ._base_errors import ReceiptError
 
@@ -16,8 +16,6 @@ SAVED_MAX = 128 << 20  # of JSON that includes the largest response in base64
 
 #: The name of a file, or its content as bytes.
 File = str | os.PathLike[str] | bytes
-
-T = TypeVar("T")
 
 
 @contextmanager
@@ -73,17 +71,17 @@ def document(data: bytes | str, most: int = SIZE_MAX) -> dict[str, Any]:
         raise ValueError("the JSON is nested too deeply") from None
 
 
-def typed(value: object, kind: type[T], what: str) -> T:
+def typed[T](value: object, kind: type[T], what: str) -> T:
     if not isinstance(value, kind) or type(value) is not kind:  # True is no int
         raise ValueError(f"{what} is {'missing' if value is None else 'of type ' + type(value).__name__}, want {kind.__name__}")
     return value
 
 
-def field(of: Mapping[Any, Any], key: str | int, kind: type[T]) -> T:
+def field[T](of: Mapping[Any, Any], key: str | int, kind: type[T]) -> T:
     return typed(of.get(key), kind, f"field {key}")
 
 
-def optional(of: Mapping[Any, Any], key: str, kind: type[T]) -> T | None:
+def optional[T](of: Mapping[Any, Any], key: str, kind: type[T]) -> T | None:
     return None if of.get(key) is None else field(of, key, kind)
 
 

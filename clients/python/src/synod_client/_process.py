@@ -7,9 +7,7 @@ It also inherits locks that other threads held at that moment, and nothing would
 import os
 import threading
 from collections.abc import Callable
-from typing import Any, Generic, TypeVar
-
-T = TypeVar("T")
+from typing import Any
 
 _forks = 0
 
@@ -19,7 +17,7 @@ def current() -> tuple[int, int]:
     return os.getpid(), _forks
 
 
-class PerProcess(Generic[T]):
+class PerProcess[T]:
     """A value that each process makes for itself, at its first use."""
 
     def __init__(self, make: Callable[[], T]) -> None:
@@ -47,7 +45,7 @@ in_wasmtime = PerProcess(threading.RLock)
 in_openssl = PerProcess(threading.RLock)
 
 
-def _hold_during_forks(lock: "PerProcess[threading.RLock]") -> None:
+def _hold_during_forks(lock: PerProcess[threading.RLock]) -> None:
     os.register_at_fork(before=lambda: lock.get().acquire(), after_in_parent=lambda: lock.get().release())
 
 

@@ -11,11 +11,9 @@ import ssl
 from collections.abc import Awaitable, Callable
 from contextlib import AbstractContextManager
 from dataclasses import dataclass
-from typing import Any, Protocol, TypeVar
+from typing import Any, Protocol
 
 import httpx
-
-T = TypeVar("T")
 
 #: Gets the name of each step of a request, as in httpx's extension "trace".
 Trace = Callable[[str], Awaitable[None]]
@@ -92,10 +90,10 @@ class Runtime(Protocol):
     def alarm(self, seconds: float, ring: Callable[[], None]) -> AbstractContextManager[None]:
         """Calls `ring` if the block takes longer than `seconds`. The block goes on."""
 
-    async def offload(self, function: Callable[..., T], *args: Any) -> T:
+    async def offload[T](self, function: Callable[..., T], *args: Any) -> T:
         """Runs a function that uses files or computes for long. After a cancellation, it still runs to its end."""
 
-    async def resolve(self, value: Awaitable[T]) -> T:
+    async def resolve[T](self, value: Awaitable[T]) -> T:
         """Waits for the result of a user's async function."""
 
     async def pause(self, seconds: float) -> None: ...

@@ -5,7 +5,7 @@ import time
 from collections.abc import Awaitable, Callable, Mapping, Sequence
 from dataclasses import dataclass
 from functools import partial
-from typing import Any, TypeVar
+from typing import Any
 
 import httpx
 
@@ -27,8 +27,6 @@ TRUST_SECONDS = 600
 SYNC_SECONDS = 60
 _QUIET_SECONDS = 1.0  # a failure that a quick retry mends is no outage, and gets no warning
 _PAUSE_MIN, _PAUSE_MAX = 0.01, 1.0
-
-T = TypeVar("T")
 
 
 @dataclass(frozen=True)
@@ -111,7 +109,7 @@ class Session:
         finally:
             self._checking.release()
 
-    async def in_turn(self, deadline: Deadline, call: Callable[[], Awaitable[T]]) -> T:
+    async def in_turn[T](self, deadline: Deadline, call: Callable[[], Awaitable[T]]) -> T:
         """Runs a call as soon as fewer than the runtime's maximum are running."""
         acquired = await self._calls.acquire(deadline.left())
         if not acquired:
@@ -121,7 +119,7 @@ class Session:
         finally:
             self._calls.release()
 
-    async def run(self, deadline: Deadline, attempt: Callable[[Node], Awaitable[T]]) -> T:
+    async def run[T](self, deadline: Deadline, attempt: Callable[[Node], Awaitable[T]]) -> T:
         """Repeats `attempt` at one node after the other, until it does not raise Unavailable."""
         pause, failures, reason = _PAUSE_MIN, 0, ""
         asked = 0  # the longest pause that a busy node has asked for in this round

@@ -26,7 +26,7 @@ class Signature:
 
     @classmethod
     @lru_cache(maxsize=16)  # a write asks several times who has signed its receipt and its root
-    def parse(cls, data: bytes) -> "Signature":
+    def parse(cls, data: bytes) -> Signature:
         """Reads a signature or a COSE receipt, or raises ValueError. Callers share the result, so none may change it."""
         message = _cose.Message.parse(data)
         header = message.header

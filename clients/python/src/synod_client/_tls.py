@@ -6,13 +6,11 @@ import ssl
 import time
 from collections.abc import Callable
 from functools import partial
-from typing import Any, TypeVar
+from typing import Any
 
 from . import _standby, _x509
 from ._process import in_openssl
 from .auth import ClientCertificate
-
-T = TypeVar("T")
 
 
 class _Socket(ssl.SSLSocket, _standby.Wakes):
@@ -27,7 +25,7 @@ class _Socket(ssl.SSLSocket, _standby.Wakes):
     def send(self, *args: Any, **options: Any) -> int:
         return self._complete(partial(super().send, *args, **options))
 
-    def _complete(self, operation: Callable[[], T]) -> T:
+    def _complete[T](self, operation: Callable[[], T]) -> T:
         timeout, began = self.gettimeout(), time.monotonic()
         self.setblocking(False)
         try:

@@ -4,7 +4,7 @@ import secrets
 from collections.abc import Awaitable, Callable, Mapping
 from contextlib import suppress
 from dataclasses import dataclass, replace
-from datetime import datetime, timezone
+from datetime import UTC, datetime
 from typing import Any
 
 import httpx
@@ -74,7 +74,7 @@ class Trust:
             if self.pinned is not None and self.policy is None:
                 verdict = await check_pin(self.pinned, peer, state, get)
             if self.policy is not None and self.pinned is None:
-                verdict = await check_trust_file(self.policy, peer, state, linked, datetime.now(timezone.utc), get)
+                verdict = await check_trust_file(self.policy, peer, state, linked, datetime.now(UTC), get)
             if verdict:
                 return verdict
             with deadline.stopped():  # the compilation can take longer than the caller's whole timeout
@@ -87,7 +87,7 @@ class Trust:
         self, runtime: Runtime, peer: x509.Certificate, state: State | None, linked: bool, get: _Get, fetched: Mapping[str, Result]
     ) -> Verdict:
         """`get` adds to `fetched`. The verifier gets all of those responses, because each round repeats the work of the last."""
-        now = datetime.now(timezone.utc).strftime("%Y-%m-%dT%H:%M:%SZ")
+        now = datetime.now(UTC).strftime("%Y-%m-%dT%H:%M:%SZ")
         question: dict[str, Any] = {"time": now, "nonce": secrets.token_hex(32), "node_certificate": _x509.pem(peer)}
         if self.policy is not None:
             question["policy"] = _parse.to_base64(self.policy)

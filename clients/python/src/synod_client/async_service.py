@@ -185,7 +185,7 @@ class AsyncFeed:
         await self._events.aclose()
 
 
-async def _events(runtime: AsyncioRuntime, follower: Follower) -> AsyncGenerator[Event, None]:
+async def _events(runtime: AsyncioRuntime, follower: Follower) -> AsyncGenerator[Event]:
     try:
         while True:
             await runtime.complete(follower.wait)

@@ -139,7 +139,7 @@ class Service:
 
     def follow(
         self, path: str, since: TxID | str | None = None, *, params: Params | None = None, timeout: float = math.inf
-    ) -> Generator[Event, None, None]:
+    ) -> Generator[Event]:
         """Yields a feed's events after `since`, in order and once each. `timeout` limits each outage.
 
         With "start" it begins with the first transaction, and with None with the next.
@@ -147,7 +147,7 @@ class Service:
         return _events(self._client.follow(path, since, params, timeout))
 
 
-def _events(follower: Follower) -> Generator[Event, None, None]:
+def _events(follower: Follower) -> Generator[Event]:
     try:
         while True:
             complete(follower.wait())

@@ -11,7 +11,7 @@ import os
 import re
 import sys
 from dataclasses import dataclass
-from datetime import datetime, timezone
+from datetime import UTC, datetime
 from pathlib import Path
 from typing import Any
 
@@ -91,7 +91,7 @@ def _open(service: list[bytes], file: bytes) -> Statement:
     try:
         s = json.loads(text)
         _need(s["type"] == "four-eyes/approval/1" and re.fullmatch("[0-9a-f]{32}", s["id"]))
-        start, end = (datetime.strptime(s[k], _TIME).replace(tzinfo=timezone.utc) for k in ("not_before", "not_after"))
+        start, end = (datetime.strptime(s[k], _TIME).replace(tzinfo=UTC) for k in ("not_before", "not_after"))
         return Statement(s["id"], s["system"], s["change"], start, end, s["organisations"], trusted)
     except (ValueError, TypeError, KeyError):
         raise Refusal("malformed", "the statement is not of the type four-eyes/approval/1") from None
@@ -145,7 +145,7 @@ def main() -> int:
     try:
         service = trust(Path(args.service_cert).read_bytes())
         with open(args.approval, "rb") as file:
-            statement = verify(service, file.read(SIZE_MAX + 1), args.system, args.change, datetime.now(timezone.utc))
+            statement = verify(service, file.read(SIZE_MAX + 1), args.system, args.change, datetime.now(UTC))
         if args.used:
             use(statement, args.used)
     except (Refusal, OSError, ValueError) as error:

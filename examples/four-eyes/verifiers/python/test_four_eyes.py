@@ -31,7 +31,7 @@ def outcome(case):
     except ValueError:
         return "failed"
     try:
-        now = datetime.fromisoformat(case["at"].replace("Z", "+00:00"))
+        now = datetime.fromisoformat(case["at"])
         four_eyes.verify(service, file, case["system"], case["change"], now)
     except four_eyes.Refusal as refusal:
         return refusal.reason
