@@ -7,8 +7,8 @@
 // page would be stored with wrong characters, perhaps in a public ledger.
 //
 // JSON with a key that appears twice, or that has no effect, would be read as something else than
-// its author meant. UnmarshalUnique, UnmarshalStrict and CheckKeys find such keys. encoding/json
-// cannot, and encoding/json/v2 is only an experiment in Go 1.26, the oldest version that builds Synod.
+// its author meant. UnmarshalUnique, UnmarshalStrict and CheckKeys find such keys. encoding/json/v2
+// can only fail at the first of them. Callers also need to warn of all unknown keys, and to name the one that was meant.
 //
 // Do not use the package for binary files (COSE messages, CBOR, ledgers, snapshots,
 // signatures), for files of which only the digest counts, or for files that Synod writes
