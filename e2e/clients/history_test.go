@@ -485,10 +485,11 @@ func (w *witnesses) wantAlerts(t *testing.T, urls string, want ...string) {
 }
 
 // anchor reads the anchor of a service where the recovery commands look for it.
-func (w *witnesses) anchor(t *testing.T, cert string) (a founding.Anchor) {
+func (w *witnesses) anchor(t *testing.T, cert string) founding.Anchor {
 	t.Helper()
-	testkit.NoError(t, json.Unmarshal(readFile(t, filepath.Join(w.dir, "synod", "anchors", fingerprintIn(t, cert)+".json")), &a))
-	return a
+	var file struct{ Anchor founding.Anchor }
+	testkit.NoError(t, json.Unmarshal(readFile(t, filepath.Join(w.dir, "synod", "services", fingerprintIn(t, cert)+".json")), &file))
+	return file.Anchor
 }
 
 // BenchmarkMonitor measures the share of a core that a monitor takes while a service gets 10,000

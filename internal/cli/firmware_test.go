@@ -35,7 +35,7 @@ func (s *keptService) updatedTDX(mrtd byte) (g *fakesnp.TDX, firmware, measureme
 func (s *keptService) proposeUnread(flags string) string {
 	s.t.Helper()
 	id := s.run(0, "proposal create -o json --as m0 "+flags, `"proposal_?[iI]d": *"(\w+)"`)[1]
-	s.must(os.RemoveAll("state/synod/proposals"))
+	s.forget("state", "proposals")
 	return id
 }
 

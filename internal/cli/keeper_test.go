@@ -99,7 +99,7 @@ func TestMemberTakesOverFromItsKeeper(t *testing.T) {
 	s.reboot("cut", "short", 'a')
 	s.run(command.ExitUnverified, step, "--accept-loss")
 	s.reboot("B", "C", 'a')
-	s.must(os.RemoveAll("state/synod/anchors"))
+	s.forget("state", "anchor")
 	s.run(command.ExitUndecided, step, "as you saw them last")
 }
 
@@ -155,7 +155,7 @@ func TestKeeperOnHardwareCallsItsMemberForAChangeThatItHasMissed(t *testing.T) {
 	s.holdsBack("^blocked.*last verified the service: users$", "k2")
 
 	// The member runs the command that its keeper prints.
-	s.must(os.RemoveAll("state/synod/anchors"))
+	s.forget("state", "anchor")
 	step := s.run(command.ExitUnverified, "keeper run --once --dir k2 --url "+s.urls[0], `synod (recovery approve .*)`)[1]
 	step = strings.Replace(step, "MEMBER", "m2", 1) + " --policy policy.json --previous-identity A/cert.pem --no-wait"
 	step += s.run(command.ExitUnverified, step, `(?s)the user "\w+" is added.*( --accept-changes \w+)`)[1]
@@ -354,7 +354,7 @@ func TestKeeperRemembersWhatItsDiskRefuses(t *testing.T) {
 	s.reboot("cut", "short", 'a')
 	want("cannot save")
 	s.must(os.RemoveAll("k0/monitor.json"))
-	s.must(os.RemoveAll("k0/synod/anchors"))
+	s.forget("k0", "anchor")
 	s.must(os.Rename("monitor.json", "k0/monitor.json"))
 	want("lacks transaction")
 

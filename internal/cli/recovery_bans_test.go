@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"encoding/json"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -15,6 +16,7 @@ import (
 	"synod/internal/crypto/trusted"
 	"synod/internal/lab/fakesnp"
 	"synod/internal/lab/testkit"
+	"synod/internal/member/state"
 	"synod/internal/node/tee"
 )
 
@@ -33,9 +35,7 @@ func chip(number int) string { return fmt.Sprintf("%0128x", number) }
 // forgetAllChips makes members who have never seen all chips allowed.
 func (s apart) forgetAllChips() {
 	for _, m := range []string{"m0", "m1", "m2"} {
-		for _, name := range []string{"baselines", "anchors", "seen", "visits"} {
-			s.must(os.RemoveAll("home-" + m + "/synod/" + name))
-		}
+		s.must(os.RemoveAll("home-" + m + "/synod/services"))
 	}
 }
 
@@ -279,5 +279,5 @@ func TestSmallLossAcceptsNoFork(t *testing.T) {
 
 func (s apart) anchorOf(who, dir string) string {
 	key := testkit.Must(trusted.FirstFingerprint(dir + "/cert.pem"))
-	return string(testkit.Must(os.ReadFile("home-" + who + "/synod/anchors/" + key + ".json")))
+	return string(testkit.Must(json.MarshalIndent(testkit.Must(state.In("home-"+who).Anchor(key)), "", "  ")))
 }

@@ -37,8 +37,7 @@ func TestBannedMachineGetsNoShare(t *testing.T) {
 
 	// These members have removed their states, and accept the machine.
 	for _, m := range []string{"m0", "m1"} {
-		s.must(os.RemoveAll("home-" + m + "/synod/seen"))
-		s.must(os.RemoveAll("home-" + m + "/synod/baselines"))
+		s.forget("home-"+m, "newest", "root", "votes", "baseline")
 	}
 	for range 3 {
 		for _, m := range []string{"m0", "m1"} {

@@ -1,18 +1,19 @@
 package cli
 
 import (
-	"bytes"
 	"context"
 	"maps"
 	"net/http/httptrace"
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
 
 	"synod/internal/cli/command"
+	"synod/internal/consortium/servicefile"
 	"synod/internal/crypto/attest/snp"
 	"synod/internal/lab/testkit"
 	"synod/internal/trust"
@@ -41,23 +42,21 @@ func (s apart) read(r reader, meanwhile func()) {
 	s.must(os.CopyFS(home, os.DirFS("home-m2")))
 	vars := maps.Clone(s.env)
 	vars["XDG_STATE_HOME"], vars["SYNOD_SERVICE_CERT"] = home, ""
-	memory := testkit.Must(filepath.Glob(home + "/synod/seen/*.json"))[0]
-	before := testkit.Must(os.ReadFile(memory))
-	// An earlier command may have left this file, so only a change shows that this command has saved something.
-	shown := filepath.Join(home, "synod/shown", filepath.Base(memory))
-	shownBefore, _ := os.ReadFile(shown)
+	file := testkit.Must(filepath.Glob(home + "/synod/services/*.json"))[0]
+	saved := func() *servicefile.File { return testkit.Must(servicefile.Parse(testkit.Must(os.ReadFile(file)))) }
+	before := saved() // an earlier command may have shown something, so only a change counts
 
 	var wasCutOff atomic.Bool
 	ctx, interrupt := context.WithCancel(trust.WithRoots(s.t.Context(), s.root))
 	defer interrupt()
 	ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{GetConn: func(string) {
-		if meanwhile != nil && !bytes.Equal(before, testkit.Must(os.ReadFile(memory))) {
+		if meanwhile != nil && !saved().At.Equal(before.At) {
 			once := meanwhile
 			meanwhile = nil
 			once()
 		}
-		shownNow, _ := os.ReadFile(shown)
-		if r.isCutOff && len(shownNow) > 0 && !bytes.Equal(shownBefore, shownNow) {
+		shown := saved().Shown
+		if r.isCutOff && len(shown) > 0 && !slices.Equal(before.Shown, shown) {
 			wasCutOff.Store(true)
 			s.stop()
 		}

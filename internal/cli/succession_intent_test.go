@@ -51,7 +51,7 @@ func TestSigningRemembersACopyWhenTheOriginalIsOutOfReach(t *testing.T) {
 // Whoever has the service's key chooses the text that belongs to a proposal's ID.
 func TestSigningTakesNoProposalOnTheServicesWord(t *testing.T) {
 	l := newLineage(t)
-	forgetTexts := func() { l.must(os.RemoveAll("state/synod/proposals")) }
+	forgetTexts := func() { l.forget("state", "proposals") }
 	id := l.proposeMember("n0")
 	forgetTexts()
 	l.run(0, "proposal vote --as m1 "+id, "you have not read")
@@ -101,7 +101,7 @@ func TestSigningStopsAtChangedTablesOnlyOnHardware(t *testing.T) {
 func TestPreviewOfAVoteCountsAsRead(t *testing.T) {
 	l := newLineage(t)
 	id := l.proposeMember("n0")
-	l.must(os.RemoveAll("state/synod/proposals"))
+	l.forget("state", "proposals")
 	var out strings.Builder
 	env := command.Env{Stdin: strings.NewReader("y\n"), Stdout: &out, Stderr: &out, Getenv: func(name string) string { return l.env[name] }, AssumeTerminal: true}
 	code := Run(t.Context(), env, []string{"proposal", "vote", id[:12], "--as", "m1"})

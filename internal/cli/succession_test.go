@@ -19,6 +19,7 @@ import (
 	"synod/internal/lab/testkit/tier"
 	"synod/internal/member/pemfile"
 	"synod/internal/member/records"
+	"synod/internal/member/candidate"
 	"synod/internal/member/state"
 	"synod/internal/node/tee"
 	"synod/internal/trust/evidence"
@@ -201,7 +202,7 @@ func TestSigningRefusesAForkUnlessTheLossIsAccepted(t *testing.T) {
 	l.run(0, "trust write --out B.json", "")
 
 	l.lose("A", "fork")
-	l.must(os.RemoveAll("state/synod/anchors")) // the record alone must refuse
+	l.forget("state", "anchor") // the record alone must refuse
 	l.run(command.ExitUnverified, "recovery open --policy A.json --as m0", "you have already seen the later key")
 	l.confirm("recovery open --previous-identity A/cert.pem --as m0 --as m1 --accept-loss 1000", "you have not seen the lost service", "")
 	l.run(0, "recovery share submit --as m0 --policy A.json --previous-identity A/cert.pem --accept-loss 1000", "you have not signed the succession")
@@ -377,7 +378,9 @@ func TestSigningReportsWhatVotesCannotSign(t *testing.T) {
 
 	l.env["XDG_STATE_HOME"] = "another machine"
 	l.run(0, "proposal vote --as m0 "+l.proposeMember("n2"), "you have not saved this service's members")
-	l.must(state.In(l.env["XDG_STATE_HOME"]).SawProposal(id, []byte(`{"actions":[]}`)))
+	cl := testkit.Must(candidate.Reach(t.Context(), l.env["SYNOD_URL"]))
+	defer cl.Close()
+	l.must(state.In(l.env["XDG_STATE_HOME"]).SawProposal(t.Context(), cl, id, []byte(`{"actions":[]}`)))
 	l.run(0, "proposal vote --as m2 "+id, "two different texts")
 }
 

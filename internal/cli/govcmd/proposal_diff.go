@@ -141,7 +141,7 @@ func proposalAndState(env *command.Env, n *command.Conn, cmd *cobra.Command, arg
 		if body, err = cl.ProposalActions(ctx, arg); err != nil {
 			return nil, nil, err
 		}
-		propose.Saw(env, arg, body)
+		propose.Saw(ctx, env, cl, arg, body)
 	}
 	if len(dirs) > 0 {
 		state, err := ledgerState(ctx, n, dirs)

@@ -41,7 +41,7 @@ func newProposalShow(env *command.Env) *cobra.Command {
 			return err
 		}
 		if !r.Removed {
-			propose.Saw(env, r.ID, r.body)
+			propose.Saw(ctx, env, cl, r.ID, r.body)
 		}
 		if r.State == client.ProposalOpen && setsConstitution(r.body) {
 			defer warnOfFreezing(ctx, env, cl, r.body) // last, so that a long text does not hide it

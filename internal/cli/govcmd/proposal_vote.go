@@ -134,7 +134,7 @@ func confirmVote(ctx context.Context, env *command.Env, cmd *cobra.Command, cl *
 	if r.State != client.ProposalOpen {
 		return synod.Errorf(http.StatusBadRequest, synod.CodeProposalNotOpen, "The proposal is %s, and takes no more votes.", r.State)
 	}
-	propose.Saw(env, id, r.body)
+	propose.Saw(ctx, env, cl, id, r.body)
 	voters := make([]string, len(members))
 	for i, m := range members {
 		voters[i] = cmp.Or(r.names[string(m.ID())], command.ShortID(string(m.ID())))

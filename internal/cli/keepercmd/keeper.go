@@ -13,7 +13,7 @@ import (
 // New makes synod keeper.
 func New(env *command.Env) *cobra.Command {
 	return command.NewGroup("keeper", "Let a program approve recoveries for you, so that nobody has to act after a reboot",
-		newSetup(env), newRun(env), newStatus(env), newAccept(env), newRevoke(env), newVouch(env))
+		newSetup(env), newRun(env), newStatus(env), newAccept(env), newImport(env), newRevoke(env), newVouch(env))
 }
 
 // dirFlag adds --dir.

@@ -122,7 +122,7 @@ func (s *setupCommand) run(cmd *cobra.Command) error {
 	}
 	err = s.env.State().NoteKeeperAnchors(plan.ID, filepath.Dir(keeper.AnchorFile(s.options.Dir, out.First)))
 	if err != nil {
-		command.Warn(s.env, "the path of the keeper's directory was not saved, so pass the keeper's anchor file to synod recovery approve with --anchor: %s", err)
+		command.Warn(s.env, "the path of the keeper's directory was not saved, so pass the keeper's file of the service to synod recovery approve with --anchor: %s", err)
 	}
 	return s.show(plan, out)
 }

@@ -71,7 +71,7 @@ func VotesOn(ctx context.Context, cmd *cobra.Command, cl *client.Client, members
 	if err != nil || !signing.NeedsSigning(body) {
 		return v // the ballot's own request reports an unknown proposal
 	}
-	seen, err := v.conn.Env().State().HasSeenProposal(id, body)
+	seen, err := v.conn.Env().State().HasSeenProposal(cl, id, body)
 	switch {
 	case err != nil:
 		v.warn("%v. Your vote signs no %s", err, subjectOf(body))
@@ -85,8 +85,8 @@ func VotesOn(ctx context.Context, cmd *cobra.Command, cl *client.Client, members
 }
 
 // Saw is for a command that shows a proposal's text to a member; see state.Dir.SawProposal.
-func Saw(env *command.Env, id string, body []byte) {
-	err := env.State().SawProposal(id, body)
+func Saw(ctx context.Context, env *command.Env, cl *client.Client, id string, body []byte) {
+	err := env.State().SawProposal(ctx, cl, id, body)
 	if err != nil {
 		command.Warn(env, "%v", err)
 	}
@@ -105,7 +105,7 @@ func (v *Votes) propose(ctx context.Context, body []byte) (*client.Proposal, err
 	if err != nil {
 		return nil, err
 	}
-	Saw(v.conn.Env(), p.ID, v.body)
+	Saw(ctx, v.conn.Env(), v.client, p.ID, v.body)
 	if p.State == client.ProposalAccepted {
 		v.report(ctx, refusals...)
 		v.signAcceptedFirmware(ctx, outputs)

@@ -53,7 +53,7 @@ func (a *approveCommand) keeperSeen(dir state.Dir, key string) *recovery.Seen {
 	}
 	if !a.warnedOfAnchor {
 		a.warnedOfAnchor = true
-		command.Warn(a.env, "the check continues without what your keeper has seen; you can pass a copy of the keeper's anchor file with --anchor: %s", err)
+		command.Warn(a.env, "the check continues without what your keeper has seen; you can pass a copy of the keeper's file of the service with --anchor: %s", err)
 	}
 	return &recovery.Seen{}
 }

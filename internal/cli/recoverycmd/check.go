@@ -233,9 +233,15 @@ func (r *recoveryCheck) accept(cmd *cobra.Command, verdict *recovery.Verdict, sa
 // chooses the share, and one from a truncated ledger or of its own has none.
 func (r *recoveryCheck) refuseLostHardware() error {
 	key, _ := r.previousKey() // the command reports a file that cannot be read
+	if key == "" {
+		return nil
+	}
 	seen, err := r.seen(key)
-	own, _ := r.env.State().Anchor(key) // neither --anchor nor another damaged file may hide it
-	if (own != nil && own.Hardware) || (err == nil && seen.Anchor != nil && seen.Anchor.Hardware) {
+	if err != nil { // a damaged file may be of a service on hardware
+		return err
+	}
+	own, _ := r.env.State().Anchor(key) // --anchor must not hide it
+	if (own != nil && own.Hardware) || (seen.Anchor != nil && seen.Anchor.Hardware) {
 		return needsPolicy("the lost service ran on hardware")
 	}
 	return nil

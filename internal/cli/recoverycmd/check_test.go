@@ -31,13 +31,13 @@ func TestNoOtherFileHidesAnAnchorFromHardware(t *testing.T) {
 	check := &recoveryCheck{env: env, found: new(testkit.Must(trusted.ParseFingerprint(key))), anchor: filepath.Join(home, "virtual.json")}
 	write(check.anchor, anchor)
 	anchor.Hardware = true
-	write(env.State().AnchorFile(key), anchor)
+	testkit.NoError(t, env.State().SaveAnchor(t.Context(), &anchor, nil))
 	if check.refuseLostHardware() == nil {
 		t.Error("--anchor hides it")
 	}
 
 	check.anchor = ""
-	write(env.State().Path("seen", key+".json"), "damaged")
+	write(env.State().ServiceFile(key), "damaged")
 	if check.refuseLostHardware() == nil {
 		t.Error("a damaged state hides it")
 	}

@@ -19,7 +19,7 @@ import (
 // New makes the command synod recovery.
 func New(env *command.Env) *cobra.Command {
 	return command.NewGroup("recovery", "Recover a service from its ledger, with members' recovery shares",
-		newRecoveryApprove(env), newRecoveryStatus(env), newRecoveryOffers(env), newRecoveryOpen(env), newRecoveryLift(env),
+		newRecoveryApprove(env), newRecoveryStatus(env), newRecoveryOffers(env), newRecoveryOpen(env), newRecoveryLift(env), newRecoveryImport(env),
 		command.NewGroup("share", "A member's recovery share", newShareGet(env), newShareSubmit(env)))
 }
 

@@ -7,8 +7,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
-	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"time"
@@ -25,8 +23,6 @@ import (
 	"synod/internal/store/wholefile"
 	"synod/receipt"
 )
-
-const visitFile = "visit.json"
 
 // failuresMax is the number of calls that repeat the reading of the same votes. No node may have that ledger any more.
 const failuresMax = 3
@@ -87,7 +83,7 @@ func Refresh(ctx context.Context, member state.Dir, cl *client.Client) error {
 	if anchor == nil || anchor.IsOfApproval() || !b.IsKnown() {
 		return nil
 	}
-	last := readVisit(member.Path("visits", key))
+	last := readVisit(member, key)
 	if last.Anchor == nil || b.Lags(anchor.Tables) {
 		ctx, cancel := context.WithTimeout(ctx, beginTimeout)
 		defer cancel()
@@ -106,7 +102,6 @@ func pay(ctx context.Context, member state.Dir, cl *client.Client, own *x509.Cer
 	if err != nil || known == nil {
 		return News{}, err
 	}
-	dir := member.Path("visits", key)
 	saved, earlier, err := findVisit(ctx, member, cl, key)
 	if err != nil {
 		return News{}, err
@@ -116,9 +111,9 @@ func pay(ctx context.Context, member state.Dir, cl *client.Client, own *x509.Cer
 		return News{}, err
 	}
 	if last.Anchor != nil && w.Root.TxID.SeqNo <= last.Root.TxID.SeqNo {
-		return last.tell(dir, saved.Unshown, isShown), nil
+		return last.tell(ctx, member, key, saved.Unshown, isShown), nil
 	}
-	next, result := last.follow(ctx, Follower{Client: cl, Dir: dir, Member: own, Hardware: known.Hardware}, key, earlier, w)
+	next, result := last.follow(ctx, Follower{Client: cl, Dir: member.VisitCache(key), Member: own, Hardware: known.Hardware}, key, earlier, w)
 	if result.Unread != nil && !isShown {
 		return News{}, result.Unread // its short time must not use up the attempts
 	}
@@ -132,19 +127,19 @@ func pay(ctx context.Context, member state.Dir, cl *client.Client, own *x509.Cer
 	unmoved := member.UpdateBaseline(ctx, key, func(b *recovery.Baseline) { last.moveBaseline(b, result, w) })
 	unnoted := result.note(ctx, member, cl, &w.Anchor)
 	news = News{slices.Concat(saved.Unshown.Passed, news.Passed), slices.Concat(saved.Unshown.Unexplained, news.Unexplained)}
-	return next.tell(dir, news, isShown), cmp.Or(err, unmoved, unnoted, result.Unread)
+	return next.tell(ctx, member, key, news, isShown), cmp.Or(err, unmoved, unnoted, result.Unread)
 }
 
 // unshownMax is the number of decisions that wait for a call of SinceLastVisit.
 const unshownMax = 100
 
 // tell saves a visit, and returns the news.
-func (last visit) tell(dir string, news News, isShown bool) News {
+func (last visit) tell(ctx context.Context, member state.Dir, key string, news News, isShown bool) News {
 	last.Unshown = News{}
 	if !isShown {
 		last.Unshown = News{news.Passed[max(0, len(news.Passed)-unshownMax):], slices.Compact(slices.Sorted(slices.Values(news.Unexplained)))}
 	}
-	last.save(dir)
+	last.save(ctx, member, key)
 	return news
 }
 
@@ -211,14 +206,16 @@ func BeginVisits(ctx context.Context, member state.Dir, cl *client.Client, propo
 		return
 	}
 	first, _ := last.follow(ctx, Follower{Client: cl, Hardware: true}, key, earlier, w)
-	first.save(member.Path("visits", key))
+	first.save(ctx, member, key)
 }
 
 // save reports no error. Like all of the trusted state, a visit is optional for a command that only reads.
-func (last visit) save(dir string) {
+func (last visit) save(ctx context.Context, member state.Dir, key string) {
+	dir := member.VisitCache(key)
+	text, _ := json.Marshal(last) // it has only texts, numbers and bytes
 	_ = wholefile.MkdirAll(dir, 0o700)
 	_ = last.Votes.Save(dir, func() error { //nolint:errcheck // see above
-		return wholefile.WriteJSON(filepath.Join(dir, visitFile), last)
+		return member.SaveVisit(context.WithoutCancel(ctx), key, text) // what was searched counts also if the time is up
 	})
 }
 
@@ -246,11 +243,10 @@ func (r Result) note(ctx context.Context, member state.Dir, cl *client.Client, a
 	return cmp.Or(member.NoteEarlier(ctx, cl, a.Committed, earlier), member.NoteDecided(ctx, cl, a.Committed, later...))
 }
 
-// readVisit returns the zero value unless a directory has a visit with rows.
-func readVisit(dir string) visit {
+// readVisit returns the zero value unless a key has a visit with rows.
+func readVisit(member state.Dir, key string) visit {
 	var last visit
-	text, _ := os.ReadFile(filepath.Join(dir, visitFile)) //nolint:gosec // the member's own file. Without it, this is the first visit
-	err := json.Unmarshal(text, &last)
+	err := json.Unmarshal(member.LastVisit(key), &last)
 	if err != nil || last.Anchor == nil || last.Root == nil || !last.Votes.HasRows {
 		return visit{}
 	}
@@ -259,7 +255,7 @@ func readVisit(dir string) visit {
 
 // findVisit returns the last visit. If that was before a recovery, it also returns the service's earlier keys.
 func findVisit(ctx context.Context, member state.Dir, cl *client.Client, key string) (visit, []string, error) {
-	last := readVisit(member.Path("visits", key))
+	last := readVisit(member, key)
 	if last.Anchor != nil && last.Anchor.ServiceKey == key {
 		return last, nil, nil
 	}
@@ -268,10 +264,9 @@ func findVisit(ctx context.Context, member state.Dir, cl *client.Client, key str
 		return last, earlier, err
 	}
 	for _, old := range earlier {
-		dir := member.Path("visits", old)
-		last = readVisit(dir)
+		last = readVisit(member, old)
 		if last.Anchor != nil {
-			last.Votes = last.Votes.takenFrom(dir)
+			last.Votes = last.Votes.takenFrom(member.VisitCache(old))
 			return last, earlier, nil
 		}
 	}

@@ -27,15 +27,25 @@ func (k *Keeper) noteBans(ctx context.Context, cl *client.Client, state *monitor
 		}
 		k.votesSeenAt = state.Baseline.Votes.Digest
 	}
-	b, err := own.Baseline(anchor.ServiceKey)
+	seen, err := own.Seen(anchor.ServiceKey)
 	if err != nil {
 		return errors.Join(errRecords, err)
 	}
-	bans := b.Contradicted(anchor.Open)
+	if len(seen.Votes) > 0 { // only an import brings them
+		k.settleVotes(ctx, cl)
+	}
+	bans := seen.Baseline.Contradicted(anchor.Open)
 	if len(bans) > 0 {
 		return refuse(delegation.RemedyAccept, "the join policy admits what the keeper knows as banned. If members want that, add --lift %s", recovery.Names(bans)[0])
 	}
 	return nil
+}
+
+// settleVotes drops the imported votes whose results are committed, as the member's own commands do. Their bans stay.
+func (k *Keeper) settleVotes(ctx context.Context, cl *client.Client) {
+	ctx, cancel := context.WithTimeout(ctx, k.settings.Timeout)
+	defer cancel()
+	_ = k.options.ownState().Follow(ctx, cl, nil) //nolint:errcheck // after a failure, the votes just stay
 }
 
 func (k *Keeper) isOnHardware(state *monitor.State) bool {
@@ -91,10 +101,8 @@ func (k *Keeper) addLaterBans(state *monitor.State, b *recovery.Baseline) error 
 		if err != nil {
 			return errors.Join(errRecords, err)
 		}
-		if seen.Baseline.Shown != nil && !seen.JoinPolicyOutdated && seen.Committed.SeqNo > anchor.Committed.SeqNo {
-			since := recovery.Baseline{Shown: b.Allowed}
-			since.See(seen.Baseline.Shown, seen.Baseline.ShownDigest)
-			b.AddBans(since)
+		if !seen.JoinPolicyOutdated && seen.Committed.SeqNo > anchor.Committed.SeqNo {
+			b.AddLaterBans(seen.Baseline)
 		}
 	}
 	return nil

@@ -127,7 +127,7 @@ func (o Options) ownState() state.Dir { return state.In(o.Dir) }
 
 // AnchorFile returns the file with the anchor of a round, for a member who takes the keeper's part.
 func AnchorFile(dir string, out Outcome) string {
-	return state.In(dir).AnchorFile(out.Poll.Baseline.Anchor.ServiceKey)
+	return state.In(dir).ServiceFile(out.Poll.Baseline.Anchor.ServiceKey)
 }
 
 func (o Options) monitorConfig(s *stored) monitor.Config {

@@ -105,10 +105,12 @@ func Open(o Options) (*Keeper, error) {
 		return nil, err
 	}
 	// A first poll believes any rules and code. Only the set-up compares these with the member's policy.
-	_, err = monitor.Directory(o.Dir).PolledKey()
+	key, err := monitor.Directory(o.Dir).PolledKey()
 	if err != nil {
 		return nil, hint.Add(err, "run synod keeper setup with a new --dir")
 	}
+	// A keeper that was upgraded during an outage completes no poll, but AnchorFile must exist.
+	_ = o.ownState().Migrate(context.Background(), key) //nolint:errcheck // each round reports a file that is damaged or cannot be written
 	return open(o, settings)
 }
 

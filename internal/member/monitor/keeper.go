@@ -81,6 +81,19 @@ func (d Directory) PolledKey() (string, error) {
 	return state.Baseline.Anchor.ServiceKey, nil
 }
 
+// Keys returns PolledKey, and then the other keys that the monitor has seen the service have.
+func (d Directory) Keys() ([]string, error) {
+	polled, err := d.PolledKey()
+	if err != nil {
+		return nil, err
+	}
+	state, err := d.load()
+	if err != nil || state.Verified == nil {
+		return []string{polled}, err
+	}
+	return append([]string{polled, Fingerprint(state.Verified)}, state.Verified.Previous...), nil
+}
+
 // Blocking returns the alerts that keep a keeper from acting: all but that about an outage.
 func (s *State) Blocking() []Alert {
 	return slices.DeleteFunc(slices.Clone(s.Alerts), isOutage)

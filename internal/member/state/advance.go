@@ -19,7 +19,7 @@ import (
 // refreshTimeout bounds the requests that follow a member's command.
 const refreshTimeout = 5 * time.Second
 
-// Advance saves what the node has committed. It leaves the anchor's file as it is.
+// Advance saves what the node has committed. It leaves the anchor as it is.
 func (v *Visit) Advance(ctx context.Context) error {
 	if v.watch == nil || v.behind {
 		return nil
@@ -133,29 +133,20 @@ func (d Dir) ReplaceAnchor(ctx context.Context, a *founding.Anchor, earlier []st
 	})
 }
 
-// reset gives up marks. The anchor goes first, so that a crash leaves the conflict, and the member repeats the command.
-//
-// Without a conflict, the baseline's join policy is of the same history, so what the next one lacks is banned.
+// reset gives up marks. Without a conflict, the baseline's join policy is of the same history, so what the next one lacks is banned.
 func (d Dir) reset(a *founding.Anchor, marks []mark, conflicts bool) error {
-	err := d.changeBaseline(a.ServiceKey, func(b *recovery.Baseline) error {
+	return d.edit(a.ServiceKey, func(m *memory) {
 		if conflicts {
-			b.Rewind()
+			m.Baseline.Rewind()
 		}
-		return nil
-	})
-	if err == nil {
-		err = writeJSON(d.AnchorFile(a.ServiceKey), a)
-	}
-	if err != nil {
-		return err
-	}
-	return d.change(a.ServiceKey, func(m *memory) {
+		m.beginBaseline(a)
+		m.Anchor = a
 		m.Newest = a
 		m.Root = nil
 		m.At = time.Now().UTC()
 		m.ReplacedBy = ""
 		m.Accepted = a.Statement
-		m.settle(d.memoryFile(a.ServiceKey), marks)
+		m.settle(marks)
 	})
 }
 
@@ -174,13 +165,17 @@ func (d Dir) SaveApproval(ctx context.Context, v *recovery.Verdict, approval *re
 		return err
 	}
 	return d.update(ctx, anchor.ServiceKey, func(m *memory) {
-		if m.Consents == nil {
-			m.Consents = map[synod.MemberID][]string{}
-		}
 		for _, id := range members {
-			m.Consents[id] = slices.Compact(slices.Sorted(slices.Values(slices.Concat(m.Consents[id], approval.Accepted))))
+			m.addConsents(id, approval.Accepted)
 		}
 	})
+}
+
+func (m *memory) addConsents(id synod.MemberID, accepted []string) {
+	if m.Consents == nil {
+		m.Consents = map[synod.MemberID][]string{}
+	}
+	m.Consents[id] = slices.Compact(slices.Sorted(slices.Values(slices.Concat(m.Consents[id], accepted))))
 }
 
 // approve gives up what the member has seen of the lost service until now. What it sees there later still
@@ -190,33 +185,24 @@ func (d Dir) approve(a *founding.Anchor, previous string) error {
 	if err != nil {
 		return err
 	}
-	return d.change(a.ServiceKey, func(m *memory) {
+	return d.edit(a.ServiceKey, func(m *memory) {
 		m.Accepted = a.Statement
-		m.settle(d.memoryFile(a.ServiceKey), lost.marks)
+		m.settle(lost.marks)
 		m.inherit(lost.memory)
 	})
 }
 
 // SavePoll is for a keeper's own directory, whose monitor has verified the history and the votes, and has read the join policy.
 func (d Dir) SavePoll(ctx context.Context, a *founding.Anchor, policy *attest.Policy, now time.Time) error {
-	err := d.UpdateBaseline(ctx, a.ServiceKey, func(b *recovery.Baseline) {
-		if policy != nil && isOnHardware(a, *b) {
-			b.See(policy, a.Tables.JoinPolicy)
-			b.Accept(a.Tables, policy)
-		}
-	})
-	if err != nil {
-		return err
-	}
 	return d.update(ctx, a.ServiceKey, func(m *memory) {
+		if policy != nil && isOnHardware(a, m.Baseline) {
+			m.Baseline.See(policy, a.Tables.JoinPolicy)
+			m.Baseline.Accept(a.Tables, policy)
+		}
 		m.Newest = a
 		m.Root = nil
 		m.At = now.UTC()
 	})
-}
-
-func (d Dir) update(ctx context.Context, key string, change func(*memory)) error {
-	return d.locked(ctx, func() error { return d.change(key, change) })
 }
 
 func (v *Visit) marks() []mark {
@@ -240,9 +226,12 @@ func (v *Visit) isOvertaken(m *memory) bool {
 
 // earlier returns the keys from which the present one inherits. The newest that the service has had comes first.
 func (v *Visit) earlier() ([]*known, error) {
-	earlier := slices.Clone(v.others)
-	slices.SortStableFunc(earlier, func(a, b *known) int { return slices.Index(v.path, b.key) - slices.Index(v.path, a.key) })
-	if v.own.Newest != nil || v.statement == nil || v.statement.Previous == nil || v.statement.Previous.ServiceKey == v.own.key {
+	earlier, err := v.dir.readAgain(v.others)
+	if err != nil {
+		return nil, err
+	}
+	slices.SortStableFunc(earlier, func(a, b *known) int { return slices.Index(v.path, b.Key) - slices.Index(v.path, a.Key) })
+	if v.own.Newest != nil || v.statement == nil || v.statement.Previous == nil || v.statement.Previous.ServiceKey == v.own.Key {
 		return earlier, nil
 	}
 	// Votes and bans also outlast a recovery that the user follows by a new pin.
@@ -250,35 +239,55 @@ func (v *Visit) earlier() ([]*known, error) {
 	return append(earlier, lost), err
 }
 
+// readAgain returns keys with their present baselines: another command may have saved a ban since the check.
+// Their marks stay those that were compared.
+func (d Dir) readAgain(keys []*known) ([]*known, error) {
+	var again []*known
+	for _, k := range keys {
+		m, err := d.memory(k.Key)
+		if err != nil {
+			return nil, err
+		}
+		present := *k
+		present.memory = m
+		again = append(again, &present)
+	}
+	return again, nil
+}
+
 func (v *Visit) inheritBaseline() error {
 	earlier, err := v.earlier()
 	if err != nil {
 		return err
 	}
-	return v.dir.inheritBaseline(v.own.key, earlier)
+	return v.dir.edit(v.own.Key, func(m *memory) { m.inheritBaseline(earlier) })
 }
 
 func (v *Visit) save() error {
 	earlier, err := v.earlier()
-	if err == nil {
-		err = v.dir.inheritBaseline(v.own.key, earlier)
-	}
 	if err != nil {
 		return err
 	}
-	err = v.dir.change(v.own.key, func(m *memory) {
+	err = v.dir.edit(v.own.Key, func(m *memory) {
+		m.inheritBaseline(earlier)
+		v.inheritRemovals(m, earlier)
+		for _, k := range v.others {
+			if !v.own.isCopy {
+				m.AddReplaced(slices.Concat(k.Replaces, []string{k.Key})...)
+			}
+		}
 		if v.isOvertaken(m) {
 			return
 		}
 		m.Newest = &v.watch.Anchor
 		m.Root = v.watch.Root
 		m.At = time.Now().UTC()
-		m.settle(v.dir.memoryFile(v.own.key), v.marks())
+		m.settle(v.marks())
 		for _, k := range earlier {
 			m.inherit(k.memory)
 			if v.wasApprovedEarlier() {
 				m.Accepted = v.watch.Anchor.Statement
-				m.settle(v.dir.memoryFile(v.own.key), k.marks)
+				m.settle(k.marks)
 			}
 		}
 	})
@@ -287,7 +296,7 @@ func (v *Visit) save() error {
 	}
 	for _, k := range v.others {
 		if k.ReplacedBy == "" {
-			err = errors.Join(err, v.dir.change(k.key, func(m *memory) { m.ReplacedBy = v.own.key }))
+			err = errors.Join(err, v.dir.edit(k.Key, func(m *memory) { m.ReplacedBy = v.own.Key }))
 		}
 	}
 	return err
@@ -295,7 +304,7 @@ func (v *Visit) save() error {
 
 func (v *Visit) saveJoinPolicy(ctx context.Context) error {
 	digest := v.watch.Anchor.Tables.JoinPolicy
-	b, err := v.dir.Baseline(v.own.key)
+	b, err := v.dir.Baseline(v.own.Key)
 	if err != nil || !isOnHardware(&v.watch.Anchor, b) || digest == b.ShownDigest {
 		return err
 	}
@@ -305,15 +314,10 @@ func (v *Visit) saveJoinPolicy(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("%w: %w", errNoJoinPolicy, err)
 	}
-	return v.dir.locked(ctx, func() error {
-		m, err := v.dir.memory(v.own.key)
-		if err != nil || m.Newest == nil || m.Newest.Tables.JoinPolicy != digest { // another command has saved a later one
-			return err
+	return v.dir.update(ctx, v.own.Key, func(m *memory) {
+		if m.Newest != nil && m.Newest.Tables.JoinPolicy == digest { // else another command has saved a later one
+			m.Baseline.See(policy, digest)
 		}
-		return v.dir.changeBaseline(v.own.key, func(b *recovery.Baseline) error {
-			b.See(policy, digest)
-			return nil
-		})
 	})
 }
 

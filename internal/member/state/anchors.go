@@ -6,10 +6,12 @@ import (
 	"fmt"
 	"io/fs"
 	"net/url"
+	"time"
 
 	"synod/client"
 	"synod/internal/base/textfile"
 	"synod/internal/consortium/recovery"
+	"synod/internal/consortium/servicefile"
 	"synod/internal/store/founding"
 )
 
@@ -50,38 +52,33 @@ func EarlierKeys(ctx context.Context, cl *client.Client) ([]string, error) {
 	return keys, nil
 }
 
-// AnchorFile returns the file with the anchor of the service that has a key, or "" if the user
-// has no directory for it. Each key has its own file, so no service replaces another's anchor.
-func (d Dir) AnchorFile(key string) string {
-	return d.Path("anchors", key+".json")
-}
-
-// ReadAnchor reads an anchor's file.
-func ReadAnchor(file string) (*founding.Anchor, error) {
+// readAnchorFile reads the file of --anchor: that of a service, or an earlier release's file with only the anchor.
+func readAnchorFile(file string) (*servicefile.File, error) {
 	text, err := textfile.Read(file)
 	if err != nil {
 		return nil, fmt.Errorf("read the file with the last transaction that you have seen: %w", err)
 	}
-	a := &founding.Anchor{}
-	if err := textfile.UnmarshalUnique(text, a); err != nil {
-		return nil, fmt.Errorf("read the file with the last transaction that you have seen, %s: %w: restore the file, or remove it", file, err)
+	f, err := servicefile.Parse(text)
+	if errors.Is(err, servicefile.ErrOnlyAnchor) {
+		f = &servicefile.File{}
+		err = textfile.UnmarshalUnique(text, &f.Anchor)
 	}
-	if a.Version == 0 {
-		return nil, fmt.Errorf("%s is not a file for --anchor: it has no version. Your commands save such files in synod/anchors, below XDG_STATE_HOME or ~/.local/state", file)
+	if err == nil && f.Anchor == nil {
+		err = errors.New("it has no anchor")
 	}
-	if a.Version != founding.AnchorVersion {
-		return nil, fmt.Errorf("%s has version %d, want %d: use the release that wrote the file, or remove the file", file, a.Version, founding.AnchorVersion)
+	if err != nil {
+		return nil, fmt.Errorf("%s is not a file for --anchor: %w. A member's commands save such files in synod/services, below XDG_STATE_HOME or ~/.local/state", file, err)
 	}
-	return a, nil
+	return f, nil
 }
 
 // Anchor returns the anchor of the service that has a key, or nil if there is none.
 func (d Dir) Anchor(key string) (*founding.Anchor, error) {
-	file := d.AnchorFile(key)
-	if isAbsent(file) {
-		return nil, nil
+	m, err := d.memory(key)
+	if err != nil {
+		return nil, err
 	}
-	return ReadAnchor(file)
+	return m.Anchor, m.anchorDamage
 }
 
 // SaveAnchor saves an anchor, unless the saved one is newer, or is lost by the service. current
@@ -94,43 +91,40 @@ func (d Dir) SaveAnchor(ctx context.Context, a *founding.Anchor, current *foundi
 				return err
 			}
 		}
-		err := d.beginBaseline(a)
-		if err != nil {
-			return err
-		}
-		return d.saveAnchor(a, current)
+		return d.change(a.ServiceKey, func(m *memory) error { return m.advanceAnchor(a, current) })
 	})
 }
 
-// beginBaseline comes before the anchor is saved. Without its file, the baseline would follow each anchor.
-func (d Dir) beginBaseline(a *founding.Anchor) error {
-	return d.changeBaseline(a.ServiceKey, func(b *recovery.Baseline) error {
-		if isOnHardware(a, *b) {
-			b.Begin(a.Tables)
-		}
-		return nil
-	})
-}
-
-func (d Dir) saveAnchor(a *founding.Anchor, current *founding.Statement) error {
-	file := d.AnchorFile(a.ServiceKey)
-	old, err := d.Anchor(a.ServiceKey)
+func (m *memory) advanceAnchor(a *founding.Anchor, current *founding.Statement) error {
 	switch {
-	case err != nil:
-		return err
-	case old == nil:
-	case old.Statement == a.Statement:
-		if a.Committed.SeqNo <= old.Committed.SeqNo {
+	case m.anchorDamage != nil:
+		return m.anchorDamage
+	case m.Anchor == nil:
+	case m.Anchor.Statement == a.Statement:
+		if !servicefile.IsLater(a, m.Anchor) {
+			m.beginBaseline(a)
 			return nil
 		}
 	case current == nil || current.Previous == nil:
-		return fmt.Errorf("the service has lost the founding statement that you saw last; to accept that, remove %s", file)
+		return &ConflictError{Reason: "the service has lost the founding statement that you saw last", Lost: uint64(m.Anchor.Committed.SeqNo), OfMember: true}
 	default: // a resume, which no member checks
-		if loss := current.Previous.Lacks(old); loss != nil {
-			return fmt.Errorf("the service has resumed, but %w; to accept that, remove %s", loss, file)
+		loss := current.Previous.Lacks(m.Anchor)
+		if loss != nil {
+			return &ConflictError{Reason: "the service has resumed, but " + loss.Error(), Lost: loss.Lost, OfMember: true}
 		}
 	}
-	return writeJSON(file, a)
+	m.beginBaseline(a)
+	m.Anchor = a
+	if servicefile.IsLater(a, m.Newest) {
+		m.At = time.Now().UTC()
+	}
+	return nil
+}
+
+func (m *memory) beginBaseline(a *founding.Anchor) {
+	if isOnHardware(a, m.Baseline) {
+		m.Baseline.Begin(a.Tables)
+	}
 }
 
 var errNoDirectory = errors.New("there is no home directory")

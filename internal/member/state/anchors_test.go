@@ -22,7 +22,7 @@ func TestAnchorFileOfVersion1(t *testing.T) {
 	want := founding.Anchor{
 		Version: 1, ServiceKey: "aa", Statement: "bb", Since: 1, Committed: synod.TxID{View: 2, SeqNo: 17}, Hardware: true, Tables: founding.Digests{Users: "cc"},
 	}
-	if got, err := ReadAnchor(file); err != nil || !reflect.DeepEqual(*got, want) {
+	if got, err := readAnchorFile(file); err != nil || !reflect.DeepEqual(*got.Anchor, want) {
 		t.Errorf("got %+v, %v, want %+v", got, err, want)
 	}
 }

@@ -45,6 +45,8 @@ type ConflictError struct {
 	// OfMember says that a member on this machine has a record of the service, and so can accept the loss.
 	OfMember bool
 	Files    []string // that contradict the service
+	// hasBans says that these files also have bans for which the user has voted, so it must not remove them.
+	hasBans bool
 	// Unanswered says that the node has not answered the check, so it may not even have the key that the user has named.
 	Unanswered bool
 }
@@ -53,7 +55,7 @@ func (e *ConflictError) Error() string { return e.Reason }
 
 // Advice names the way back.
 func (e *ConflictError) Advice() string {
-	if e.OfMember {
+	if e.OfMember || e.hasBans {
 		return fmt.Sprintf("ask the other members. Only if they have agreed to go on with this history, run synod trust sign --as MEMBER --accept-loss %d", e.Lost)
 	}
 	return fmt.Sprintf("ask the members. Only if they have agreed to go on with this history, remove the files %q", e.Files)
@@ -156,7 +158,7 @@ func (d Dir) visit(ctx context.Context, cl *client.Client, policy *evidence.Poli
 // readPath takes the earlier keys from the members' signatures. A node's word could name another service.
 func (v *Visit) readPath(ctx context.Context, policy *evidence.Policy) error {
 	first := keyOfTrustFile(policy)
-	if first == "" || first == v.own.key {
+	if first == "" || first == v.own.Key {
 		return nil
 	}
 	resp, err := v.client.Get(ctx, succession.Path, nil)
@@ -168,7 +170,7 @@ func (v *Visit) readPath(ctx context.Context, policy *evidence.Policy) error {
 		return err
 	}
 	v.path = []string{first} // all that is known while members are still signing
-	key, err := follow(policy.Consortium, v.messages, v.own.key)
+	key, err := follow(policy.Consortium, v.messages, v.own.Key)
 	if err == nil {
 		v.path = key.Replaces
 	}
@@ -184,22 +186,26 @@ func follow(from *succession.Consortium, messages [][]byte, key string) (*succes
 }
 
 // object keeps the first reason and the largest loss, because one number accepts them all.
-func (v *Visit) object(file string, lost uint64, reason string) {
+func (v *Visit) object(m mark, lost uint64, reason string) {
 	if v.conflict == nil {
 		v.conflict = &ConflictError{Reason: reason, OfMember: hasRecord(v.own) || slices.ContainsFunc(v.others, hasRecord)}
 	}
 	v.conflict.Lost = max(v.conflict.Lost, lost)
-	if !slices.Contains(v.conflict.Files, file) {
-		v.conflict.Files = append(v.conflict.Files, file)
+	files := []string{m.file}
+	if m.file == "" {
+		files = v.dir.filesOf(m.key)
+		b, _ := v.dir.Baseline(m.key) // it has just been read
+		v.conflict.hasBans = v.conflict.hasBans || len(b.Voted) > 0
 	}
+	v.conflict.Files = slices.Compact(slices.Sorted(slices.Values(slices.Concat(v.conflict.Files, files))))
 }
 
 // checkKey needs no node: whoever holds a replaced key can sign any history with it.
 func (v *Visit) checkKey() {
-	followed := mark{file: v.dir.memoryFile(v.own.key), replacedBy: v.own.ReplacedBy}
+	followed := mark{key: v.own.Key, part: partNewest, replacedBy: v.own.ReplacedBy}
 	for _, m := range append([]mark{followed}, v.own.marks...) {
 		if m.replacedBy != "" && !v.own.hasSettled(m) {
-			v.object(m.file, v.lostOf(m.replacedBy), fmt.Sprintf("the service has the key %s, which you have seen replaced by %s", words.ShortID(v.own.key), words.ShortID(m.replacedBy)))
+			v.object(m, v.lostOf(m.replacedBy), fmt.Sprintf("the service has the key %s, which you have seen replaced by %s", words.ShortID(v.own.Key), words.ShortID(m.replacedBy)))
 		}
 	}
 }
@@ -221,13 +227,13 @@ func (v *Visit) present(root *receipt.SignedRoot) *founding.Previous {
 func (v *Visit) count(ledger *founding.Previous, m mark) uint64 {
 	floor := recovery.Floor{Anchor: cmp.Or(m.anchor, &founding.Anchor{ServiceKey: m.key, Committed: m.tx})}
 	for _, k := range v.others {
-		floor.Before = append(floor.Before, k.key)
+		floor.Before = append(floor.Before, k.Key)
 	}
 	known := recovery.Known{Seen: map[string]*recovery.Seen{}}
 	for _, key := range append(slices.Clone(floor.Before), m.key) {
 		known.Seen[key], _ = v.dir.Seen(key) // without the anchors of a key, all of its history counts
 	}
-	return known.Lost(ledger, floor, func(key string) bool { return key == v.own.key || slices.Contains(v.path, key) })
+	return known.Lost(ledger, floor, func(key string) bool { return key == v.own.Key || slices.Contains(v.path, key) })
 }
 
 // checkSigners counts the succession again from each record that is newer than the trust file. The file
@@ -238,12 +244,12 @@ func (v *Visit) checkSigners(policy *evidence.Policy) {
 	}
 	for _, k := range v.others {
 		for _, r := range k.records {
-			if lastKey(r) != k.key || v.recordHasLeft(k) || r.Consortium == nil || r.Consortium.Floor.TxID.SeqNo <= policy.Consortium.Floor.TxID.SeqNo {
+			if lastKey(r) != k.Key || v.recordHasLeft(k) || r.Consortium == nil || r.Consortium.Floor.TxID.SeqNo <= policy.Consortium.Floor.TxID.SeqNo {
 				continue
 			}
-			_, err := follow(r.Consortium, v.messages, v.own.key)
+			_, err := follow(r.Consortium, v.messages, v.own.Key)
 			if err != nil {
-				v.object(v.dir.Path("records"), 1, "the members that you saw last have not signed this recovery: "+err.Error())
+				v.object(mark{file: v.dir.Path("records")}, 1, "the members that you saw last have not signed this recovery: "+err.Error())
 			}
 		}
 	}
@@ -252,7 +258,7 @@ func (v *Visit) checkSigners(policy *evidence.Policy) {
 // wasApprovedEarlier reports whether a release without a memory has approved the recovery that made the key.
 func (v *Visit) wasApprovedEarlier() bool {
 	own := v.own
-	return own.Newest == nil && own.Accepted == "" && (own.noted || (own.anchor != nil && own.anchor.IsOfApproval()))
+	return own.Newest == nil && own.Accepted == "" && (own.noted || (own.Anchor != nil && own.Anchor.IsOfApproval()))
 }
 
 // recordHasLeft reports whether a member's record has moved from a key towards the present one. That step
@@ -260,7 +266,7 @@ func (v *Visit) wasApprovedEarlier() bool {
 func (v *Visit) recordHasLeft(k *known) bool {
 	return slices.ContainsFunc(k.records, func(r *signing.Record) bool {
 		last := lastKey(r)
-		return last == v.own.key || slices.Index(v.path, last) > slices.Index(v.path, k.key)
+		return last == v.own.Key || slices.Index(v.path, last) > slices.Index(v.path, k.Key)
 	})
 }
 
@@ -272,7 +278,7 @@ func (v *Visit) demanded() []mark {
 			continue
 		}
 		for _, m := range k.marks {
-			settledOnPath := func(other *known) bool { return slices.Contains(v.path, other.key) && other.hasSettled(m) }
+			settledOnPath := func(other *known) bool { return slices.Contains(v.path, other.Key) && other.hasSettled(m) }
 			if !slices.ContainsFunc(v.others, settledOnPath) {
 				marks = append(marks, m)
 			}
@@ -292,7 +298,7 @@ func (v *Visit) checkHistory(ctx context.Context) error {
 			return err
 		}
 		if lost > 0 {
-			v.object(m.file, lost, fmt.Sprintf("the service lacks transaction %s, which you saw committed, so votes or entries may be undone", m.tx))
+			v.object(m, lost, fmt.Sprintf("the service lacks transaction %s, which you saw committed, so votes or entries may be undone", m.tx))
 		}
 	}
 	return nil
@@ -309,7 +315,7 @@ func (v *Visit) readHistory(ctx context.Context) error {
 	if err != nil && slices.ContainsFunc(v.marks(), hasAnchor) {
 		return fmt.Errorf("%w: %w", ErrNoHistory, err)
 	}
-	if answer.Anchor == nil || answer.Anchor.ServiceKey != v.own.key {
+	if answer.Anchor == nil || answer.Anchor.ServiceKey != v.own.Key {
 		return nil
 	}
 	w, err := WatchFrom(ctx, v.client, answer.Anchor.Committed)
@@ -341,7 +347,7 @@ func (v *Visit) lost(ctx context.Context, m mark) (uint64, error) {
 	}
 	otherStatement := m.anchor != nil && m.anchor.Statement != v.watch.Anchor.Statement
 	earlierView := previous != nil && m.anchor == nil && m.tx.View <= previous.Last.View
-	if m.key != v.own.key || otherStatement || earlierView {
+	if m.key != v.own.Key || otherStatement || earlierView {
 		if previous == nil {
 			return v.count(v.present(v.watch.Root), m), nil
 		}
@@ -361,6 +367,19 @@ func (v *Visit) lost(ctx context.Context, m mark) (uint64, error) {
 	extends, err := v.extends(ctx, m.root)
 	if err != nil || extends {
 		return 0, err
+	}
+	return v.present(v.watch.Root).Lost(m.tx), nil
+}
+
+// lostOfShown takes the node's word, because there is no root to compare.
+func (v *Visit) lostOfShown(ctx context.Context, m mark) (uint64, error) {
+	status, err := v.client.Status(ctx, m.tx)
+	if err != nil || status == synod.TxCommitted {
+		return 0, err
+	}
+	if status != synod.TxInvalid { // a balancer has chosen a node that lags
+		v.behind = true
+		return 0, nil
 	}
 	return v.present(v.watch.Root).Lost(m.tx), nil
 }

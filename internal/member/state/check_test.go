@@ -248,13 +248,13 @@ func TestOtherAnchorPassesOverOnlyADamagedAnchor(t *testing.T) {
 	check(t, d.Refresh(t.Context(), n.showing(history{size: 20})))
 	check(t, d.SaveVote(t.Context(), n.client, proposalID, removeUser))
 	other := d.Path("other.json")
-	check(t, os.Rename(d.AnchorFile(n.key), other))
-	check(t, writeJSON(d.AnchorFile(n.key), "damaged"))
+	check(t, os.Link(d.ServiceFile(n.key), other))
+	check(t, writeJSON(d.oldFile(oldAnchors, n.key), "damaged"))
 	seen := testkit.Must(d.SeenWith(n.key, other))
 	if seen.Anchor == nil || len(seen.Votes) != 1 {
 		t.Errorf("got %+v, want the other anchor, with the join policy and the vote", seen)
 	}
-	check(t, writeJSON(d.memoryFile(n.key), "damaged"))
+	check(t, writeJSON(d.ServiceFile(n.key), "damaged"))
 	seen, err := d.SeenWith(n.key, other)
 	if err == nil {
 		t.Errorf("got %+v, want an error for the damaged file with the bans", seen)
@@ -312,7 +312,7 @@ func TestSeenReadsEachReleasedFile(t *testing.T) {
 
 func TestSeenRefusesPathsAndDamage(t *testing.T) {
 	key := strings.Repeat("0", 64)
-	for name, asked := range map[string]string{"seen": key, "anchors": key, "entry": key, "other": "../other/missing"} {
+	for name, asked := range map[string]string{"services": key, "seen": key, "anchors": key, "shown": key, "removals": key, "entry": key, "other": "../other/missing"} {
 		d := In(t.TempDir())
 		check(t, writeJSON(d.Path(name, key+".json"), "damaged"))
 		seen, err := d.Seen(asked)

@@ -4,6 +4,8 @@ import (
 	"os"
 	"testing"
 
+	"synod/internal/base/sha256hex"
+	"synod/internal/consortium/signing"
 	"synod/internal/lab/testkit"
 )
 
@@ -11,18 +13,23 @@ func TestServiceCannotShowOneFirmwareAndHaveAnotherSigned(t *testing.T) {
 	adding := func(measurement string) []byte {
 		return []byte(`{"actions": [{"name": "add_tdx_measurement", "args": {"measurement": "` + measurement + `"}}]}`)
 	}
-	d := Dir(t.TempDir())
-	testkit.NoError(t, d.SawProposal("p", adding("aa")))
-	if !testkit.Must(d.HasSeenProposal("p", adding("aa"))) {
+	d, cl := Dir(t.TempDir()), newFakeNode(t).client
+	testkit.NoError(t, d.SawProposal(t.Context(), cl, "p", adding("aa")))
+	if !testkit.Must(d.HasSeenProposal(cl, "p", adding("aa"))) {
 		t.Error("the text that was shown is not seen")
 	}
-	_, err := d.HasSeenProposal("p", adding("bb"))
+	_, err := d.HasSeenProposal(cl, "p", adding("bb"))
 	if err == nil {
 		t.Error("got no error for another measurement")
 	}
 	// 0.5.0 has saved only what a proposal does to the members.
-	testkit.NoError(t, os.Remove(d.proposalFile(firmwareOf+"p")))
-	if testkit.Must(d.HasSeenProposal("p", adding("bb"))) {
+	d = Dir(t.TempDir())
+	testkit.NoError(t, os.Mkdir(d.Path("proposals"), 0o700))
+	testkit.NoError(t, os.WriteFile(d.Path("proposals", sha256hex.Sum([]byte("p"))), []byte(testkit.Must(signing.ActionsDigest(adding("aa")))), 0o600))
+	if !testkit.Must(d.HasSeenProposal(cl, "p", removeUser)) {
+		t.Error("the digest of 0.5.0 is not read")
+	}
+	if testkit.Must(d.HasSeenProposal(cl, "p", adding("bb"))) {
 		t.Error("the digest of 0.5.0 vouches for firmware")
 	}
 }

@@ -12,7 +12,7 @@ import (
 	"synod/internal/base/textfile"
 )
 
-// keeperNote tells a member's commands where one of its keepers saves anchors.
+// keeperNote tells a member's commands where one of its keepers saves the files of its service.
 type keeperNote struct {
 	Anchors string `json:"anchors"`
 }
@@ -57,7 +57,7 @@ func (d Dir) KeeperAnchors(member synod.MemberID) ([]string, error) {
 			err = textfile.UnmarshalUnique(text, &note)
 		}
 		if err != nil {
-			return nil, fmt.Errorf("read %s: %w: remove the file, and pass your keeper's anchor file with --anchor", file, err)
+			return nil, fmt.Errorf("read %s: %w: remove the file, and pass your keeper's file of the service with --anchor", file, err)
 		}
 		dirs = append(dirs, note.Anchors)
 	}

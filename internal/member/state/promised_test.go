@@ -1,10 +1,10 @@
 package state
 
 import (
+	"encoding/json"
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 	"testing"
 
 	"synod/internal/lab/promises"
@@ -20,10 +20,6 @@ func TestPromisedTrustedStateKeepsItsFacts(t *testing.T) {
 			release := "../../cli/testdata/release-" + version + "/consortium/"
 			d := In(t.TempDir())
 			check(t, os.CopyFS(d.Path("seen"), os.DirFS(release+"carol/synod/seen")))
-			for _, file := range d.jsonFiles("seen") {
-				key := strings.TrimSuffix(filepath.Base(file), ".json")
-				promises.Whole(t, key, testkit.Must(os.ReadFile(file)), testkit.Must(d.memory(key)))
-			}
 
 			key := func(name string) string {
 				return testkit.Must(keyOf(testkit.Must(os.ReadFile(release + "seat/nodes/2/" + name))))
@@ -45,5 +41,58 @@ func TestPromisedTrustedStateKeepsItsFacts(t *testing.T) {
 				t.Errorf("got undecided votes for %q, want one for remove_user", undecided)
 			}
 		})
+	}
+}
+
+func TestPromisedFilesMigrateWhole(t *testing.T) {
+	promises.Stored(t)
+	for _, version := range promises.Since("0.3.0") {
+		release := "../../cli/testdata/release-" + version
+		homes := slices.Concat(testkit.Must(filepath.Glob(release+"/*/synod")), testkit.Must(filepath.Glob(release+"/*/*/synod")))
+		if len(homes) == 0 {
+			t.Errorf("%s has no state", release)
+		}
+		for _, home := range homes {
+			d := Dir(t.TempDir())
+			testkit.NoError(t, os.CopyFS(string(d), os.DirFS(home)))
+			for _, key := range d.keys() {
+				wantMigration(t, d, key)
+			}
+		}
+	}
+}
+
+// wantMigration compares the new file, alone in another directory, with each old file of a key.
+func wantMigration(t *testing.T, d Dir, key string) {
+	t.Helper()
+	unmigrated := testkit.Must(d.memory(key))
+	if !isAbsent(d.ServiceFile(key)) {
+		t.Errorf("%s: a read has written", key)
+	}
+	testkit.NoError(t, d.Migrate(t.Context(), key))
+	alone := Dir(t.TempDir())
+	testkit.NoError(t, os.CopyFS(alone.Path("services"), os.DirFS(d.Path("services"))))
+	m := testkit.Must(alone.memory(key))
+	promises.Whole(t, key, testkit.Must(json.Marshal(unmigrated)), m)
+
+	var old oldMemory
+	if !isAbsent(d.oldFile(oldSeen, key)) {
+		testkit.NoError(t, readJSON(d.oldFile(oldSeen, key), &old))
+	}
+	if m.Anchor != nil && m.Anchor.Hardware {
+		promises.Whole(t, "the baseline", testkit.Must(json.Marshal(old.Stored.Baseline(m.Anchor, old.Undecided()))), m.Baseline)
+	}
+	seen := oldMemory{*m.File, old.Stored} // the baseline stands for these
+	seen.Version = 1
+	for file, got := range map[string]any{
+		d.oldFile(oldAnchors, key):  m.Anchor,
+		d.oldFile(oldSeen, key):     seen,
+		d.oldFile(oldRemovals, key): map[string]any{"version": 1, "at": m.Removals.At, "removals": m.Removals.List},
+		d.oldFile(oldShown, key):    map[string]any{"version": 1, "shown": m.Shown},
+		d.oldVisit(key):             m.Visit,
+	} {
+		if !isAbsent(file) {
+			promises.Whole(t, file, testkit.Must(os.ReadFile(file)), got)
+		}
 	}
 }

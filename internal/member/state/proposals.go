@@ -1,63 +1,81 @@
 package state
 
 import (
+	"context"
+	"errors"
 	"fmt"
-	"os"
-	"path/filepath"
+	"slices"
 	"strings"
 
-	"synod/internal/base/sha256hex"
+	"synod/client"
+	"synod/internal/consortium/servicefile"
 	"synod/internal/consortium/signing"
-	"synod/internal/store/wholefile"
 )
 
-// firmwareOf names a proposal's second file. 0.5.0 would take a longer first file for another text.
-const firmwareOf = "firmware of "
+// proposalsMax is the number of proposals whose digests are kept. An older one counts as unread.
+const proposalsMax = 200
+
+var errTwoTexts = errors.New("the service has shown you two different texts")
 
 // SawProposal remembers what a proposal does to the members and the firmware, as the user has first written or
 // read it. A ballot names only an ID. So a service could show a harmless text for the review, and another for
 // the signature. The error says that it has done so.
 //
 // Commands that only read must work without a directory for state, so a failure to save is no error.
-func (d Dir) SawProposal(id string, body []byte) error {
-	_, err := d.HasSeenProposal(id, body)
+func (d Dir) SawProposal(ctx context.Context, cl *client.Client, id string, body []byte) error {
+	shown, err := digestsOf(id, body)
 	if err != nil {
 		return err
 	}
-	digest, err := signing.ActionsDigest(body)
+	key, err := keyOf(cl.ServiceCertificate())
 	if err != nil {
 		return err
 	}
-	d.saveDigest(id, digest)
-	d.saveDigest(firmwareOf+id, signing.MeasurementsDigest(body))
+	_ = d.update(ctx, key, func(m *memory) { //nolint:errcheck // see above
+		first, err := d.firstText(m, shown)
+		if err == nil && first != shown {
+			m.Proposals = append(m.Proposals[max(0, len(m.Proposals)+1-proposalsMax):], shown)
+		}
+	})
+	_, err = d.HasSeenProposal(cl, id, body)
+	if errors.Is(err, errTwoTexts) {
+		return err
+	}
 	return nil
 }
 
-func (d Dir) saveDigest(name, digest string) {
-	file := d.proposalFile(name)
-	_, err := os.Stat(file)
-	if file == "" || err == nil {
-		return
-	}
-	_ = wholefile.MkdirAll(filepath.Dir(file), 0o700)
-	_ = wholefile.Write(file, []byte(digest), 0o600)
-}
-
-// HasSeenProposal reports whether SawProposal has saved this text. The error says that it has saved another.
-func (d Dir) HasSeenProposal(id string, body []byte) (bool, error) {
-	digest, err := signing.ActionsDigest(body)
+// HasSeenProposal reports whether SawProposal has saved this text. If it has saved another, that is an error.
+func (d Dir) HasSeenProposal(cl *client.Client, id string, body []byte) (bool, error) {
+	shown, err := digestsOf(id, body)
 	if err != nil {
 		return false, err
 	}
-	members, errMembers := os.ReadFile(d.proposalFile(id))
-	firmware, errFirmware := os.ReadFile(d.proposalFile(firmwareOf + id))
-	if (errMembers == nil && string(members) != digest) || (errFirmware == nil && string(firmware) != signing.MeasurementsDigest(body)) {
-		return false, fmt.Errorf("the service has shown you two different texts of proposal %s: tell the other members", id)
+	key, err := keyOf(cl.ServiceCertificate())
+	if err != nil {
+		return false, err
 	}
-	return errMembers == nil && (errFirmware == nil || !signing.AddsMeasurements(body)), nil
+	m, err := d.memory(key)
+	if err != nil {
+		return false, err
+	}
+	first, err := d.firstText(m, shown)
+	return err == nil && first.Members != "" && (first.Firmware != "" || !signing.AddsMeasurements(body)), err
 }
 
-// proposalFile returns "" if the user has no directory for state.
-func (d Dir) proposalFile(id string) string {
-	return d.Path("proposals", sha256hex.Sum([]byte(strings.ToLower(id))))
+func digestsOf(id string, body []byte) (servicefile.Proposal, error) {
+	members, err := signing.ActionsDigest(body)
+	return servicefile.Proposal{ID: strings.ToLower(id), Members: members, Firmware: signing.MeasurementsDigest(body)}, err
+}
+
+// firstText returns the saved digests of a proposal, which may be empty. The error says that these are of another text.
+func (d Dir) firstText(m *memory, shown servicefile.Proposal) (servicefile.Proposal, error) {
+	first := d.oldProposal(shown.ID)
+	i := slices.IndexFunc(m.Proposals, func(p servicefile.Proposal) bool { return p.ID == shown.ID })
+	if i >= 0 {
+		first = m.Proposals[i]
+	}
+	if (first.Members != "" && first.Members != shown.Members) || (first.Firmware != "" && first.Firmware != shown.Firmware) {
+		return first, fmt.Errorf("%w of proposal %s: tell the other members", errTwoTexts, shown.ID)
+	}
+	return first, nil
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"path/filepath"
 	"reflect"
 	"slices"
 	"time"
@@ -12,22 +13,12 @@ import (
 	"synod/client"
 	"synod/internal/consortium/majority"
 	"synod/internal/consortium/removal"
+	"synod/internal/consortium/servicefile"
 	"synod/internal/consortium/signing"
 	"synod/internal/store/founding"
 	"synod/internal/store/tables"
 	"synod/internal/store/wholefile"
 )
-
-const removalsVersion = 1
-
-// removals is a file of its own, because releases up to 0.5.0 drop the fields of seen/ that they do not know.
-type removals struct {
-	Version int          `json:"version"`
-	At      time.Time    `json:"at"`
-	List    removal.List `json:"removals"`
-}
-
-func (d Dir) removalsFile(key string) string { return d.Path("removals", key+".json") }
 
 // NoteDecided remembers what some proposals, which have passed by a committed transaction, remove or add again.
 func (d Dir) NoteDecided(ctx context.Context, cl *client.Client, by synod.TxID, proposals ...[]byte) error {
@@ -94,7 +85,26 @@ func (d Dir) noteRecords(ctx context.Context, oldText, newText []byte) error {
 	return err
 }
 
-func (d Dir) hasRemovals() bool { return d != "" && !isAbsent(d.Path("removals")) }
+// hasRemovals spares most users the requests. If a file is damaged, it may have some.
+func (d Dir) hasRemovals() bool {
+	all, damage := d.all()
+	return damage != nil || slices.ContainsFunc(all, (*memory).hasRemovals)
+}
+
+// hasRemovals reports whether a key has a list of its own, which may be empty.
+func (m *memory) hasRemovals() bool { return !m.Removals.At.IsZero() }
+
+// inheritRemovals copies the list of the earlier keys, so that the new key's file is enough on another device.
+func (v *Visit) inheritRemovals(m *memory, earlier []*known) {
+	if m.hasRemovals() || !slices.ContainsFunc(earlier, (*known).hasRemovals) {
+		return
+	}
+	var keys []string
+	for _, k := range earlier {
+		keys = append(keys, k.Key)
+	}
+	m.Removals, _ = v.dir.savedRemovals(m.Key, keys) // after a failure, each reader tries again
+}
 
 func (d Dir) note(ctx context.Context, cl *client.Client, by synod.TxID, change func(removal.List, removal.Point) removal.List) error {
 	key, earlier, err := d.keysForRemovals(ctx, cl)
@@ -107,7 +117,11 @@ func (d Dir) note(ctx context.Context, cl *client.Client, by synod.TxID, change 
 // keysForRemovals asks for the earlier keys only if the present one may have to inherit.
 func (d Dir) keysForRemovals(ctx context.Context, cl *client.Client) (key string, earlier []string, err error) {
 	key, err = keyOf(cl.ServiceCertificate())
-	if err == nil && d.hasRemovals() && isAbsent(d.removalsFile(key)) {
+	if err != nil {
+		return "", nil, err
+	}
+	m, err := d.memory(key)
+	if err == nil && !m.hasRemovals() && d.hasRemovals() {
 		earlier, err = EarlierKeys(ctx, cl)
 	}
 	return key, earlier, err
@@ -131,47 +145,49 @@ func (d Dir) changeRemovals(ctx context.Context, key string, earlier []string, b
 		if len(old)+len(next) == 0 || reflect.DeepEqual(old, next) {
 			return nil
 		}
-		return writeJSON(d.removalsFile(key), removals{Version: removalsVersion, At: time.Now().UTC(), List: next})
+		return d.edit(key, func(m *memory) { m.Removals = servicefile.Removals{At: time.Now().UTC(), List: next} })
 	})
 }
 
-// removals returns the list of a key. Until that has a file, it is the newest list of the service's other keys.
+// removals returns the list of a key. Until that has its own, it is the newest list of the service's other keys.
 // These include the keys that a restore of an older backup has dropped.
 func (d Dir) removals(key string, earlier []string) (removal.List, error) {
-	keys := []string{key}
-	if isAbsent(d.removalsFile(key)) {
-		related, err := d.readWithSuccessors(append(keys, earlier...), "")
-		if err != nil || related[0].isCopy {
-			return nil, err
-		}
-		for _, k := range related {
-			keys = append(keys, k.key)
-			for _, r := range k.records {
-				for _, other := range r.Keys {
-					keys = append(keys, other.Fingerprint)
-				}
+	saved, err := d.savedRemovals(key, earlier)
+	return saved.List, err
+}
+
+func (d Dir) savedRemovals(key string, earlier []string) (servicefile.Removals, error) {
+	var newest servicefile.Removals
+	own, err := d.memory(key)
+	if err != nil {
+		return newest, err
+	}
+	if own.hasRemovals() {
+		return own.Removals, nil
+	}
+	related, err := d.readWithSuccessors(append([]string{key}, earlier...), "")
+	if err != nil || related[0].isCopy {
+		return newest, err
+	}
+	var keys []string
+	for _, k := range related {
+		keys = append(keys, k.Key)
+		for _, r := range k.records {
+			for _, other := range r.Keys {
+				keys = append(keys, other.Fingerprint)
 			}
 		}
 	}
-	var newest removals
 	for _, k := range slices.Compact(slices.Sorted(slices.Values(keys))) {
-		file := d.removalsFile(k)
-		if isAbsent(file) {
-			continue
-		}
-		var saved removals
-		err := readJSON(file, &saved)
+		m, err := d.memory(k)
 		if err != nil {
-			return nil, err
+			return servicefile.Removals{}, err
 		}
-		if saved.Version != removalsVersion {
-			return nil, fmt.Errorf("%s has version %d, want %d: use the release that wrote it, or remove it", file, saved.Version, removalsVersion)
-		}
-		if saved.At.After(newest.At) {
-			newest = saved
+		if m.Removals.At.After(newest.At) {
+			newest = m.Removals
 		}
 	}
-	return newest.List, nil
+	return newest, nil
 }
 
 // Undone returns the removals that an open service has lost, and that do not hold there. With an error, there may be more.
@@ -271,8 +287,11 @@ func (d Dir) writeSuccessor(s *removal.Successor) error {
 	if s.ID() == "" {
 		return nil
 	}
-	name := d.Path("removals", s.ID())
-	err := wholefile.Write(name+"_cert.pem", []byte(s.Certificate), 0o600)
+	name := d.Path("successors", s.ID())
+	err := wholefile.MkdirAll(filepath.Dir(name), 0o700)
+	if err == nil {
+		err = wholefile.Write(name+"_cert.pem", []byte(s.Certificate), 0o600)
+	}
 	if err == nil && s.EncryptionKey != "" {
 		err = wholefile.Write(name+"_enc_pubk.pem", []byte(s.EncryptionKey), 0o600)
 	}

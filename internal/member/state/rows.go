@@ -15,6 +15,7 @@ import (
 
 // A recovery shows only digests. To read what differs, a member needs the rows of its anchor and its baseline.
 // They only put a doubt into words, so no function here reports a failure. A file is named by its digest, which its reader checks.
+// They are outside the file of the service, which each command rewrites, because they have the whole application and all users.
 
 func (d Dir) rowsFile(group, digest string) string {
 	id, err := fileKey(digest) // a node has chosen it
@@ -80,15 +81,14 @@ func (d Dir) saveRows(ctx context.Context, rows majority.Rows, digests founding.
 
 func (d Dir) neededRows() map[string]bool {
 	needed := map[string]bool{}
-	for _, file := range d.jsonFiles("anchors") {
-		a, err := ReadAnchor(file)
-		if err != nil {
+	all, _ := d.all() // the review reports a damaged one
+	for _, m := range all {
+		if m.Anchor == nil {
 			continue
 		}
-		b, _ := d.Baseline(a.ServiceKey) // the review reports a damaged one
 		for _, group := range founding.VotedGroups {
-			needed[d.rowsFile(group, a.Tables.Of(group))] = true
-			needed[d.rowsFile(group, b.Rules.Of(group))] = true
+			needed[d.rowsFile(group, m.Anchor.Tables.Of(group))] = true
+			needed[d.rowsFile(group, m.Baseline.Rules.Of(group))] = true
 		}
 	}
 	return needed

@@ -13,20 +13,13 @@ import (
 	"synod/internal/consortium/majority"
 	"synod/internal/consortium/recovery"
 	"synod/internal/consortium/removal"
+	"synod/internal/consortium/servicefile"
 	"synod/internal/govwire"
 	"synod/internal/store/founding"
 )
 
 // passedMax is the number of votes that are kept once they have passed.
 const passedMax = 20
-
-type vote struct {
-	recovery.Vote
-	// Statement is the digest of the founding statement under which the member has voted.
-	Statement string `json:"statement,omitempty"`
-	// Removals go to the list in removals.go when the proposal has passed.
-	Removals removal.List `json:"removals,omitempty"`
-}
 
 // SaveVote remembers a yes vote, if a host would gain by dropping its result. Call it before the ballot is sent.
 func (d Dir) SaveVote(ctx context.Context, cl *client.Client, id string, proposal []byte) error {
@@ -40,12 +33,12 @@ func (d Dir) SaveVote(ctx context.Context, cl *client.Client, id string, proposa
 	}
 	cast.Service = key
 	return d.update(ctx, key, func(m *memory) {
-		v := vote{Vote: *cast, Removals: removal.Of(proposal)}
+		v := servicefile.Vote{Vote: *cast, Removals: removal.Of(proposal)}
 		if m.Newest != nil {
 			v.Statement = m.Newest.Statement
 			v.After = m.Newest.Committed
 		}
-		m.addVote(v)
+		m.AddVote(v)
 	})
 }
 
@@ -97,18 +90,12 @@ func (d Dir) settings(ctx context.Context, cl *client.Client, key string, propos
 	return rows
 }
 
-func (m *memory) addVote(v vote) {
-	if !slices.ContainsFunc(m.Votes, func(old vote) bool { return old.Proposal == v.Proposal }) {
-		m.Votes = append(m.Votes, v)
-	}
-}
-
 // inherit copies from an earlier key, which keeps its votes: this one may be a copy.
 func (m *memory) inherit(earlier *memory) {
 	for _, v := range earlier.Votes {
 		if !slices.Contains(m.Inherited, v.Proposal) {
 			m.Inherited = append(m.Inherited, v.Proposal)
-			m.addVote(v)
+			m.AddVote(v)
 		}
 	}
 }
@@ -169,19 +156,19 @@ func (v *Visit) advanceWith(ctx context.Context, found results) error {
 		return err
 	}
 	_ = v.notePassed(ctx, found) //nolint:errcheck // the list is advice, so it must stop no command. synod status reports a damaged one
-	return v.dir.update(ctx, v.own.key, func(m *memory) {
+	return v.dir.update(ctx, v.own.Key, func(m *memory) {
 		for _, cast := range m.Votes {
 			if v.isOver(cast, found) && found[cast.Proposal].State == client.ProposalAccepted {
 				m.Passed = append(m.Passed, cast.Vote)
 			}
 		}
 		m.Passed = m.Passed[max(0, len(m.Passed)-passedMax):]
-		m.Votes = slices.DeleteFunc(m.Votes, func(cast vote) bool { return v.isOver(cast, found) })
+		m.Votes = slices.DeleteFunc(m.Votes, func(cast servicefile.Vote) bool { return v.isOver(cast, found) })
 	})
 }
 
 // isOver keeps a vote whose proposal a recovery or a resume has hidden or dropped, unless the member has accepted that history.
-func (v *Visit) isOver(cast vote, found results) bool {
+func (v *Visit) isOver(cast servicefile.Vote, found results) bool {
 	p, closed := found[cast.Proposal]
 	now := v.watch.Anchor
 	// A vote before the opening has no statement.
@@ -203,7 +190,7 @@ func (v *Visit) isOver(cast vote, found results) bool {
 // Nothing else shows them after a recovery, because its opening deletes the decided proposals.
 func (d Dir) DropPassed(ctx context.Context, w *founding.Watch, earlierKeys, passed []string) error {
 	drop := func(m *memory) {
-		m.Votes = slices.DeleteFunc(m.Votes, func(cast vote) bool { return slices.Contains(passed, cast.Proposal) })
+		m.Votes = slices.DeleteFunc(m.Votes, func(cast servicefile.Vote) bool { return slices.Contains(passed, cast.Proposal) })
 	}
 	return d.locked(ctx, func() error {
 		key := w.Anchor.ServiceKey
@@ -226,7 +213,7 @@ func (d Dir) DropPassed(ctx context.Context, w *founding.Watch, earlierKeys, pas
 			}
 		}
 		for _, k := range replacing {
-			err = errors.Join(err, d.change(k, drop))
+			err = errors.Join(err, d.edit(k, drop))
 		}
 		return err
 	})

@@ -11,6 +11,7 @@ import (
 
 	"synod"
 	"synod/client"
+	"synod/internal/consortium/servicefile"
 	"synod/internal/trust/evidence"
 )
 
@@ -38,8 +39,8 @@ type Witness struct {
 // sighted is what is not saved yet of one key of a service.
 type sighted struct {
 	client    *client.Client
-	read      shownTxs // that an election may still undo
-	committed shownTxs
+	read      servicefile.Transactions // that an election may still undo
+	committed servicefile.Transactions
 }
 
 // NewWitness returns a witness that saves nothing before Start.
@@ -57,7 +58,7 @@ func (w *Witness) Start(policy *evidence.Policy, endless bool) {
 
 // Observe is for client.WithObserver. Of what may be uncommitted, only governance counts: commands print it as decided.
 func (w *Witness) Observe(o client.Observation) {
-	tx := shownTx{TxID: o.TxID}
+	tx := servicefile.Transaction{TxID: o.TxID}
 	if isGovernance(o.Path) {
 		tx.Rules = o.TxID.SeqNo
 	}
@@ -74,9 +75,9 @@ func (w *Witness) Observe(o client.Observation) {
 	}
 	s.client = o.Client
 	if o.Committed {
-		s.committed = s.committed.with(tx)
+		s.committed = s.committed.With(tx)
 	} else {
-		s.read = s.read.with(tx)
+		s.read = s.read.With(tx)
 	}
 }
 
@@ -173,23 +174,23 @@ func (w *Witness) saveAll(ctx context.Context, withReads bool) {
 }
 
 func (w *Witness) save(ctx context.Context, s sighted) error {
-	k, err := w.readOpen(ctx, s.client)
-	if err != nil || k.Newest == nil {
+	m, err := w.readOpen(ctx, s.client)
+	if err != nil || m.Newest == nil {
 		// A service that has never been seen open has nothing to lose. The check at the start has reported a damaged file.
 		return nil //nolint:nilerr // see above
 	}
-	s.read = slices.DeleteFunc(s.read, k.covers)
-	s.committed = slices.DeleteFunc(s.committed, func(tx shownTx) bool {
-		return k.covers(tx) || (tx.TxID.View < k.Newest.Committed.View && tx.TxID.SeqNo < k.Newest.Committed.SeqNo)
+	s.read = slices.DeleteFunc(s.read, m.covers)
+	s.committed = slices.DeleteFunc(s.committed, func(tx servicefile.Transaction) bool {
+		return m.covers(tx) || (tx.TxID.View < m.Newest.Committed.View && tx.TxID.SeqNo < m.Newest.Committed.SeqNo)
 	})
 	if len(s.read)+len(s.committed) == 0 {
 		return nil
 	}
 	defer func() { w.savedAt = time.Now() }()
-	isGoverned := slices.ContainsFunc(slices.Concat(s.read, s.committed), func(tx shownTx) bool { return tx.Rules > 0 })
+	isGoverned := slices.ContainsFunc(slices.Concat(s.read, s.committed), func(tx servicefile.Transaction) bool { return tx.Rules > 0 })
 	unconfirmed := s.confirm(ctx)
 	if len(s.committed) > 0 {
-		err = w.dir.saveShown(ctx, k.key, s.committed)
+		err = w.dir.update(ctx, m.Key, func(now *memory) { now.Shown = now.Shown.With(s.committed...) })
 	}
 	if err != nil {
 		w.active = false // or a feed would warn each second
@@ -198,25 +199,33 @@ func (w *Witness) save(ctx context.Context, s sighted) error {
 	if !isGoverned {
 		return nil
 	}
-	return errors.Join(unconfirmed, w.compare(ctx, s.client, k.key))
+	return errors.Join(unconfirmed, w.compare(ctx, s.client))
+}
+
+// covers reports whether the file already demands a transaction, with its rules.
+func (m *memory) covers(tx servicefile.Transaction) bool {
+	saved := slices.Clone(m.Shown).With(servicefile.Transaction{TxID: m.Newest.Committed, Rules: m.Newest.Committed.SeqNo})
+	return slices.ContainsFunc(saved, func(old servicefile.Transaction) bool {
+		return old.TxID.View == tx.TxID.View && old.TxID.SeqNo >= tx.TxID.SeqNo && old.Rules >= tx.Rules
+	})
 }
 
 // readOpen reads the state of a client's key. For an endless command, it first looks whether the service has opened.
-func (w *Witness) readOpen(ctx context.Context, cl *client.Client) (*known, error) {
+func (w *Witness) readOpen(ctx context.Context, cl *client.Client) (*memory, error) {
 	key, err := keyOf(cl.ServiceCertificate())
 	if err != nil {
 		return nil, err
 	}
-	k, err := w.dir.readShown(key)
-	if err != nil || k.Newest != nil || !w.endless {
-		return k, err
+	m, err := w.dir.memory(key)
+	if err != nil || m.Newest != nil || !w.endless {
+		return m, err
 	}
 	w.savedAt = time.Now()
 	err = w.advance(ctx, cl)
 	if err != nil {
 		return nil, err
 	}
-	return w.dir.readShown(key)
+	return w.dir.memory(key)
 }
 
 // confirm adds the reads to what is committed. One that stays uncommitted is left out, or an election would look like a loss.
@@ -230,7 +239,7 @@ func (s *sighted) confirm(ctx context.Context) error {
 			unconfirmed = fmt.Errorf("the node has not confirmed that what this command shows is committed, so it may be undone: %w. Run the command again", err)
 			continue
 		}
-		s.committed = s.committed.with(tx)
+		s.committed = s.committed.With(tx)
 	}
 	return unconfirmed
 }
@@ -245,15 +254,12 @@ func (s *sighted) waitCommitted(ctx context.Context, id synod.TxID) error {
 }
 
 // compare saves the root and the join policy. If a host breaks that, the transaction stays saved, and the join policy counts as outdated.
-func (w *Witness) compare(ctx context.Context, cl *client.Client, key string) error {
+func (w *Witness) compare(ctx context.Context, cl *client.Client) error {
 	err := w.advance(ctx, cl)
 	conflict, contradicts := errors.AsType[*ConflictError](err)
 	if contradicts {
 		w.active = false
 		return fmt.Errorf("%w: %s", conflict, conflict.Advice())
-	}
-	if err == nil {
-		_ = w.dir.saveShown(ctx, key, nil) // it only removes what no longer counts
 	}
 	return nil
 }
