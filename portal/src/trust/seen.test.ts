@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { beforeEach, expect, test, vi } from 'vitest'
 import type { Anchor } from '../crypto/anchor'
-import { utf8 } from '../crypto/bytes'
+import { base64, utf8 } from '../crypto/bytes'
 import * as db from '../crypto/db'
 import { refuseTwin, replaced } from '../crypto/pin'
 import { Verifier, decode, stubBrowser, withoutKeepers } from '../crypto/testdata/browser'
@@ -12,7 +12,8 @@ import { approvalsOf, consentOf } from './approval'
 import { knownOf, noteLastState } from './known'
 import { learn } from './learn'
 import type { Reader } from './node'
-import { allSeen, liftBan, saveVote } from './seen'
+import { allSeen, changeLearned, keysBefore, liftBan, saveVote } from './seen'
+import { exportServiceFile, importServiceFile } from './service_file'
 import type { Consent } from './tasks'
 
 const stored = (name: string): string => readFileSync(join(__dirname, '../crypto/testdata/release-0.4.0', name), 'utf8')
@@ -200,4 +201,51 @@ test('nothing is sent to a replaced key that the server shows under a new name',
   const moved = await followToHardware('Committed')
   await expect(refuseTwin({ ...pin, network: 'new' })).rejects.toThrow('the same identity')
   await expect(refuseTwin(moved)).resolves.toBeUndefined()
+})
+
+const importing = (text: string) => importServiceFile('bank', base64(utf8(text)))
+
+async function exportWithABan(): Promise<string> {
+  const now = vi.spyOn(Date, 'now').mockReturnValue(Date.parse('2030-01-01T00:00:00Z'))
+  await visit({ anchor: await hardwareAnchor('4.60', 'first') })
+  await visit({ anchor: await hardwareAnchor('4.70', 'second'), txid: '4.70' })
+  await voteFor('remove_member')
+  now.mockRestore()
+  return exportServiceFile(pin.key)
+}
+
+// TestCommandLineImportsThePortalsFile of the Go code reads the snapshot.
+test('a new browser gets the baseline and the votes from an exported file', async () => {
+  const file = await exportWithABan()
+  await expect(file).toMatchFileSnapshot('testdata/service_file.txt')
+  const { anchor, baseline, votes } = await seen()
+  database.stores = decode(stored('database.json')).stores
+  await importing(file)
+  expect(await seen()).toMatchObject({ anchor, baseline, votes, join_policy_outdated: false })
+})
+
+test('an import drops no ban, and lifts none', async () => {
+  const banned = await exportWithABan()
+  await changeLearned(pin.key, now => ({ ...now, before: keysBefore(pin) })) // as each visit of a member does
+  await liftBan('bank', '4.50')
+  const lifted = await exportServiceFile(pin.key)
+  for (const file of [banned, lifted]) {
+    await importing(file)
+    expect(Reflect.get((await seen()).baseline!, 'bans')).toEqual([{ kind: 'snp_measurement', value: '4.50', turn: 2 }])
+  }
+})
+
+test('an import keeps what only the command line knows', async () => {
+  const removals = {
+    at: '2030-01-01T00:00:00Z',
+    removals: [{ action: { name: 'remove_user', args: { user_id: 'a' } } }],
+  }
+  await importing(JSON.stringify({ version: 2, service_key: pin.key, shown: [{ transaction_id: '4.900' }], removals }))
+  expect(doubts(await seal('honest', {}))).toEqual(['loss'])
+  expect(JSON.parse(await exportServiceFile(pin.key))).toMatchObject({ removals })
+})
+
+test('the file of another service is refused', async () => {
+  await expect(importing(JSON.stringify({ version: 2, service_key: next }))).rejects.toThrow('another service')
+  await expect(importing('{}')).rejects.toThrow('not a member')
 })

@@ -19,6 +19,7 @@ export interface Learned {
   joinPolicy?: { digest: string; content: object }
   formerPolicies?: object[]
   votes?: OwnVote[]
+  imported?: object // the rest of the files that the member has imported. Only the Go code reads it
   reported?: string // what the managed service said about the votes when a node was last asked
 }
 
@@ -26,12 +27,18 @@ const DRAFT = 'trusted state'
 
 export const learned = async (): Promise<Record<string, Learned>> => (await db.draft(DRAFT)) ?? {}
 
-export async function changeLearned(key: string, change: (now: Learned) => Learned | Promise<Learned>): Promise<void> {
+export async function changeAllLearned(change: (all: Record<string, Learned>) => Promise<void>): Promise<void> {
   await navigator.locks.request(DRAFT, async () => {
     const all = await learned()
-    await db.putRecord(DRAFT, { ...all, [key]: await change(all[key] ?? {}) })
+    await change(all)
+    await db.putRecord(DRAFT, all)
   })
 }
+
+export const changeLearned = (key: string, change: (now: Learned) => Learned | Promise<Learned>): Promise<void> =>
+  changeAllLearned(async all => {
+    all[key] = await change(all[key] ?? {})
+  })
 
 // baselineAfter is for a caller of changeLearned.
 export const baselineAfter = async (key: string, change: BaselineChange): Promise<Baseline> =>
@@ -43,12 +50,10 @@ export const saveApproved = (key: string, approved: Baseline) =>
 
 // liftBan ends a ban for all keys that a network has had.
 export const liftBan = (network: string, lift: string) =>
-  navigator.locks.request(DRAFT, async () => {
+  changeAllLearned(async all => {
     const pin = (await db.pin(network))!
     const changed = await run('changeBaseline', { seen: await allSeen(), key: keysBefore(pin)[0] ?? pin.key, lift })
-    const all = await learned()
     for (const [key, baseline] of Object.entries(changed)) all[key] = { ...all[key], baseline }
-    await db.putRecord(DRAFT, all)
   })
 
 // saveVote remembers a yes vote, if a host would gain by dropping its result. Call it before the ballot is sent.
@@ -95,6 +100,7 @@ function seenOf(key: string, pins: db.Pin[], all: Record<string, Learned>): Seen
     baseline: own.baseline,
     stored: storedOf(own),
     before: own.before,
+    imported: own.imported,
     join_policy_outdated: hasAsked && !!anchor?.hardware && shown !== anchor.tables.join_policy,
     committed: roots[0],
     at: at ? new Date(at) : undefined,

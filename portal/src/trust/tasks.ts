@@ -101,6 +101,7 @@ export interface Seen {
   baseline?: Baseline
   stored?: { join_policy: object; join_policy_digest: string; former_policies?: object[] }
   before?: string[]
+  imported?: object
   join_policy_outdated?: boolean
   committed?: string
   at?: Date
@@ -204,6 +205,12 @@ interface Tasks {
   nextStep(input: { progress: unknown; member: string }): 'vote' | 'share' | 'sign' | 'wait'
   settles(doubts: Finding[]): string[] | null
   changeBaseline(input: { seen: Known['seen']; key: string } & BaselineChange): Record<string, Baseline>
+  exportFile(input: { seen: Known['seen']; key: string; votes: Vote[] }): string
+  importFile(input: {
+    seen: Known['seen']
+    keys: string[]
+    file: string
+  }): Record<string, Pick<Seen, 'anchor' | 'baseline' | 'votes' | 'imported'>>
   voteFor(input: { proposalId: string; proposal: string; settings?: object[] }): Vote | null
   succeed(
     input: Signer & RecoveryInput & Pick<Known, 'seen' | 'accepted'> & { rows?: Rows; root?: Root; rootKey?: string },

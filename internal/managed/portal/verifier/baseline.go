@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"synod/internal/consortium/recovery"
+	"synod/internal/consortium/servicefile"
 	"synod/internal/crypto/attest"
 	"synod/internal/store/founding"
 )
@@ -18,6 +19,8 @@ type allSeen map[string]struct {
 	Stored *recovery.Stored `json:"stored"`
 	// Before has the keys that the pin had earlier, oldest first.
 	Before []string `json:"before"`
+	// Imported is learned.Imported.
+	Imported *servicefile.File `json:"imported"`
 }
 
 // baselineOf adds what a key inherits.

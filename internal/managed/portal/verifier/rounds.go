@@ -75,6 +75,10 @@ func (r *round) run() (any, error) {
 		return withInput(r, settles)
 	case "changeBaseline":
 		return withInput(r, changeBaseline)
+	case "exportFile":
+		return withInput(r, exportFile)
+	case "importFile":
+		return withInput(r, importFile)
 	case "voteFor":
 		return withInput(r, voteFor)
 	case "succeed":

@@ -64,11 +64,7 @@ type savedRows map[string]struct {
 // stateOf reads the browser's trusted state, which a page passes as a whole.
 func stateOf(all allSeen, saved savedRows) signing.State {
 	return signing.State{
-		Seen: func(key string) (*recovery.Seen, error) {
-			seen := all[key].Seen
-			seen.Baseline = all.baselineOf(key)
-			return &seen, nil
-		},
+		Seen: func(key string) (*recovery.Seen, error) { return all.seenOf(key), nil },
 		Rows: func(group, _ string) []founding.Row { return saved[group].Rows },
 	}
 }

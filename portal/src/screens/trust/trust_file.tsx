@@ -18,6 +18,7 @@ import { useDerived } from '../../ui/derived'
 import { Button, Dialog, Drop, Facts, Loading, Name, Notice, Panel, ProblemView, dateTime, plain } from '../../ui/ui'
 import { readBase64 } from '../../verify/chosen_file'
 import { sentence } from '../../verify/steps'
+import { ServiceFile } from './service_file'
 
 const NO_TUNNEL = 'With your role, this browser cannot ask a node who the members are. Import a file from a member.'
 
@@ -65,6 +66,7 @@ export function WhatITrust(p: PageProps & { pin: Pin }) {
         <summary>Import a trust file</summary>
         <Drop label="Trust file from a member, not from the operator" onFiles={take} />
       </details>
+      <ServiceFile pin={pin} />
       {(reviewed || asked) && (
         <Review
           pin={reviewed ?? pin}
