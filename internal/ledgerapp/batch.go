@@ -103,15 +103,16 @@ func (f *front) appendBatch(req *app.Request, next func(*app.Request) *app.Respo
 	return resp
 }
 
-// unwritten returns the response to a batch that failed before its first line. Shippers drop a batch after a 400
-// or 404, so a cause that will pass gets a 503.
+// unwritten returns the response to a batch that failed before its first line. Shippers drop a batch after a status
+// below 500, so a cause that will pass gets a 503.
 func unwritten(resp *app.Response) *app.Response {
 	cause := errorIn(resp)
 	switch {
 	case cause.Code == synod.CodeFrontendNotOpen:
 		fail(resp, synod.Errorf(503, cause.Code, "Nothing was written: the ledger is not open on this node yet. Retry the batch."))
-	case resp.Status == 504:
+	case resp.Status == 504, resp.Status == 424: // a follower has got no response to the check, which never writes
 		fail(resp, synod.Errorf(503, synod.CodeNodeCannotHandleRequest, "Nothing was written: the primary did not respond. Retry the batch."))
+		resp.Header.Delete(statusHeader)
 	}
 	return resp
 }

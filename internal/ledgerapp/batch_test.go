@@ -209,6 +209,7 @@ func TestABatchSucceedsOnlyIfAllLinesAreCommitted(t *testing.T) {
 	left.Close = true
 	pending := ordered("2.7", synod.TxPending)
 	pending.Status = 424
+	unanswered := failed(424, synod.CodeTransactionOutcomeUnknown, "No response was received.")
 	closed := func() *app.Response { return failed(404, synod.CodeFrontendNotOpen, "Frontend is not open.") }
 	for name, c := range map[string]struct {
 		steps   []*app.Response
@@ -228,6 +229,7 @@ func TestABatchSucceedsOnlyIfAllLinesAreCommitted(t *testing.T) {
 		"few voters":  {[]*app.Response{checked, failed(503, synod.CodeTooFewVoters, "Wait.")}, 503, synod.CodeTooFewVoters},
 		"full":        {[]*app.Response{checked, failed(507, synod.CodeStoreFull, "Full.")}, 507, synod.CodeStoreFull},
 		"full later":  {[]*app.Response{checked, first, failed(507, synod.CodeStoreFull, "Full.")}, 507, "1 of its 2 entries"},
+		"no check":    {[]*app.Response{unanswered}, 503, "Nothing was written"},
 		"not open":    {[]*app.Response{closed()}, 503, "not open"},
 		"closed now":  {[]*app.Response{checked, closed()}, 503, "not open"},
 	} {
