@@ -58,6 +58,9 @@ func testApp(n *fakeNode) *app.App {
 	}).ReadOnly()
 	a.Get("/get/meanwhile", func(c *app.Context) error { n.meanwhile(); return read(c) }).ReadOnly()
 	a.Get("/state", func(c *app.Context) error { c.Text(string(id)); return nil }).NoTx()
+	a.Get("/state/users", func(c *app.Context) error { c.Text(string(id)); return nil }, app.UserCert).NoTx()
+	a.Get("/state/open", func(c *app.Context) error { c.Text(string(id)); return nil }, app.AnyCert, app.NoAuth).NoTx()
+	a.Post("/look/outside", func(c *app.Context) error { c.Text(string(id) + " has an index"); return nil })
 	a.Get("/hourly", hourly, app.AnyCert).Historical()
 	a.Get("/feed", func(c *app.Context) error {
 		if c.Tx().Has(table, []byte("no feeds")) {

@@ -246,7 +246,7 @@ func (x *execution) find() (*app.Match, *kv.Tx, error) {
 		return dynamic, tx, nil
 	case match.Endpoint == nil && dynamic != nil:
 		match.Allow = append(match.Allow, dynamic.Allow...)
-	case match.Endpoint != nil && match.Endpoint.Command:
+	case match.Endpoint != nil && !readsTables(match.Endpoint):
 		tx.Release()
 		return match, nil, nil
 	}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"slices"
 	"time"
 
 	"synod"
@@ -15,11 +16,11 @@ import (
 // readLocally is the advice after a read has failed for lack of a quorum.
 const readLocally = "Retry, or send " + readHeader + ": local to read what this node has, which may be old or get undone."
 
-// chooseConsistency fits the request's timing to its endpoint. A command reads no state, and must work without a
+// chooseConsistency fits the request's timing to its endpoint. An endpoint that reads no table must work without a
 // quorum. Of the endpoints of governance and the node, only /node/root can be linearizable: it reads the commit itself.
 func (x *execution) chooseConsistency(e *app.Endpoint) error {
 	switch {
-	case !x.linearizable, x.mount.isApplication() && !e.Command, x.mount.node && e.Path == "/root":
+	case !x.linearizable, x.mount.isApplication() && readsTables(e), x.mount.node && e.Path == "/root":
 		return nil
 	case x.isLinearizableAsked:
 		return synod.Errorf(400, synod.CodeInvalidHeaderValue,
@@ -28,6 +29,12 @@ func (x *execution) chooseConsistency(e *app.Endpoint) error {
 	}
 	x.linearizable = false
 	return nil
+}
+
+// readsTables is true even for a command, if a policy looks the caller up.
+func readsTables(e *app.Endpoint) bool {
+	looksUp := func(p app.Policy) bool { return p.Name() != app.NoAuth.Name() && p.Name() != app.AnyCert.Name() }
+	return !e.Command || slices.ContainsFunc(e.Policies, looksUp)
 }
 
 // needsSnapshot reports whether the request has to run again on a state that is certainly current. A handler that

@@ -79,6 +79,44 @@ func TestNoResponseShowsStateThatCanBeUndone(t *testing.T) {
 	})
 }
 
+// A member who has got 424 sends its ballot again. Governance finds that ballot, and writes nothing.
+func TestRepeatedMessageOfAMemberWaitsForTheFirst(t *testing.T) {
+	withDefaults(t, func(t *testing.T, s *fakeService) {
+		for node := range s.nodes {
+			c := s.dial(t, node)
+			c.want(c.do("POST /gov/put?k=a&v="+string(node)), 424, synod.CodeTransactionOutcomeUnknown)
+			c.want(c.do("POST /gov/look?k=a", early), 200, "has "+string(node))
+			response := inBackground(c, "POST /gov/look?k=a")
+			wantHeld(t, "the repeat", response)
+			s.commit()
+			c.want(<-response, 200, "has "+string(node))
+		}
+	})
+}
+
+func TestCommandJudgesItsCallerByTheCommit(t *testing.T) {
+	withDefaults(t, func(t *testing.T, s *fakeService) {
+		for node, n := range s.nodes {
+			c := s.dial(t, node)
+			c.hs.ClientCert = clientCert(t)
+			c.want(c.do("GET /app/state/users"), 401, "")
+			n.set(func(n *fakeNode) { n.isolated = true })
+			c.want(c.do("GET /app/state/users"), 503, localRead)
+			c.want(c.do("GET /app/state/open"), 200, string(node))
+		}
+	})
+}
+
+// A handler can read an index or the history without its transaction.
+func TestPrimaryThatIsCutOffShowsNothingFromOutsideTheTables(t *testing.T) {
+	withDefaults(t, func(t *testing.T, s *fakeService) {
+		c := s.dial(t, "n1")
+		c.want(c.do("POST /app/look/outside"), 200, "n1 has an index")
+		s.nodes["n1"].set(func(n *fakeNode) { n.isolated = true })
+		c.want(c.do("POST /app/look/outside"), 503, localRead)
+	})
+}
+
 func TestNodeThatIsCutOffShowsNoOldValue(t *testing.T) {
 	withDefaults(t, func(t *testing.T, s *fakeService) {
 		for _, node := range []synod.NodeID{"n1", "n2"} {

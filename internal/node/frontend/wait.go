@@ -121,10 +121,13 @@ func (x *execution) respondWritten(ctx context.Context, resp *app.Response, id s
 // response leaves only if the state that was read is committed and current. tx may be nil, and is not used any more.
 func (x *execution) respondUnwritten(ctx context.Context, resp *app.Response, tx *kv.Tx) *app.Response {
 	needsConfirmation := x.linearizable && x.snapshot == nil
-	if !x.isWaitAsked && !needsConfirmation || tx == nil && x.mount.node { // a command of the node can write by other means
+	// Governance responds to a repeated ballot or withdrawal as it did to the first, whose write may not be committed.
+	mayRepeat := x.mount.governs && x.wait != waitNone && x.trace.handled && x.trace.endpoint.Mode == app.ReadWrite
+	if !x.isWaitAsked && !needsConfirmation && !mayRepeat || tx == nil && x.mount.node { // a command of the node can write by other means
 		return resp
 	}
-	if tx != nil && tx.Touched() {
+	hasRead := tx != nil && tx.Touched()
+	if hasRead {
 		id := tx.ReadVersion()
 		tx.Release()
 		o, refusal := x.await(ctx, resp, id, false)
@@ -133,14 +136,14 @@ func (x *execution) respondUnwritten(ctx context.Context, resp *app.Response, tx
 			return refusal
 		case o.status != synod.TxCommitted:
 			return withheld(id, o.status, false)
-		case needsConfirmation:
-			refusal = x.confirmPrimary(ctx, resp)
+		case x.isWaitAsked && !resp.Header.Has(txHeader):
+			resp.Header.Set(txHeader, id.String())
 		}
+	}
+	if needsConfirmation && (hasRead || x.trace.handled) { // a handler can also read an index or the history
+		refusal := x.confirmPrimary(ctx, resp)
 		if refusal != nil {
 			return refusal
-		}
-		if x.isWaitAsked && !resp.Header.Has(txHeader) {
-			resp.Header.Set(txHeader, id.String())
 		}
 	}
 	if x.isWaitAsked {
