@@ -5,6 +5,7 @@ import (
 
 	"synod/internal/cli/command"
 	"synod/internal/member/keeper"
+	"synod/internal/member/state"
 )
 
 func newImport(env *command.Env) *cobra.Command {
@@ -27,6 +28,9 @@ nothing, and lifts no ban.`,
 		imported, err := keeper.Import(cmd.Context(), *o, args[0])
 		if err != nil {
 			return err
+		}
+		if state.In(o.Dir).IsOfOldRelease(imported.Key) {
+			command.Warn(env, "this keeper has last run on release 0.6.0 or earlier, which ignores an import: keep the keeper stopped until you have upgraded it")
 		}
 		return p.Line(imported, "%s", imported)
 	}

@@ -264,6 +264,7 @@ func (v *Visit) inheritBaseline() error {
 }
 
 func (v *Visit) save() error {
+	v.dir.migrateRest()
 	earlier, err := v.earlier()
 	if err != nil {
 		return err

@@ -40,6 +40,22 @@ func (d Dir) Migrate(ctx context.Context, key string) error {
 	return d.update(ctx, key, func(*memory) {})
 }
 
+// migrateRest needs the directory's lock. No command changes the files of replaced keys, but a review reads them.
+func (d Dir) migrateRest() {
+	for _, key := range d.keys() {
+		if isAbsent(d.ServiceFile(key)) {
+			_ = d.edit(key, func(*memory) {}) //nolint:errcheck // the old files stay, and their readers report a damaged one
+		}
+	}
+}
+
+// IsOfOldRelease reports whether a release up to 0.6.0 was the last to compare the service.
+func (d Dir) IsOfOldRelease(key string) bool {
+	var old oldMemory
+	m, err := d.memory(key)
+	return err == nil && readJSON(d.oldFile(oldSeen, key), &old) == nil && !m.At.After(old.At)
+}
+
 // migrate adds the files of earlier releases to a memory. It writes nothing, so it works in another user's directory.
 func (d Dir) migrate(m *memory) error {
 	var (

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"os"
 	"testing"
+	"time"
 
 	"synod"
 	"synod/internal/consortium/recovery"
@@ -58,4 +59,27 @@ func TestFailedMigrationLosesNothing(t *testing.T) {
 		t.Fatal("got no error for a directory that cannot be written")
 	}
 	wantBans(t, d, anchoredKey, "aa")
+}
+
+func TestFirstConnectionMigratesEachKey(t *testing.T) {
+	n, d := newFakeNode(t), In(t.TempDir())
+	votingAs060(t, d, 10, "aa")
+	testkit.NoError(t, d.Follow(t.Context(), n.showing(history{size: 20}), nil))
+	testkit.NoError(t, os.RemoveAll(d.Path(oldSeen)))
+	wantBans(t, d, anchoredKey, "aa")
+}
+
+func TestKeeperIsOfAnOldReleaseUntilItPolls(t *testing.T) {
+	d := In(t.TempDir())
+	testkit.NoError(t, os.CopyFS(string(d), os.DirFS("../../cli/testdata/release-0.6.0/consortium/keeper-alice/synod")))
+	key := d.keys()[0]
+	testkit.Must(d.ImportBans(t.Context(), key, servicefile.New(key)))
+	if !d.IsOfOldRelease(key) {
+		t.Error("an import hides that the keeper is of 0.6.0")
+	}
+	seen := testkit.Must(d.Seen(key))
+	testkit.NoError(t, d.SavePoll(t.Context(), seen.Anchor, nil, seen.At.Add(time.Second)))
+	if d.IsOfOldRelease(key) {
+		t.Error("a keeper of this release counts as old")
+	}
 }
