@@ -15,6 +15,7 @@ import (
 	"synod/internal/managed/model"
 	"synod/internal/store/founding"
 	"synod/internal/store/secrets"
+	"synod/internal/store/tables"
 	"synod/internal/trust/evidence"
 )
 
@@ -77,9 +78,11 @@ func (w *worker) sendShare(ctx context.Context, c *client.Client) error {
 	return err
 }
 
-// checkRecovery has the recovery reviewed with this server's own records. The server has no trusted state: it chose
-// the ledger, and a restore loses transactions on purpose. So only a refusal stops it. The doubts are for the members,
-// who have voted to open the service by now.
+// ofTheLedger has the doubts that the request to recover or restore answers. The server has chosen the ledger, and has
+// no trusted state to compare it with. A doubt about a machine is not among them.
+var ofTheLedger = []recovery.Kind{recovery.Loss, recovery.Fork, recovery.NoState, recovery.Tables, recovery.JoinPolicy, recovery.Snapshot}
+
+// checkRecovery has the recovery reviewed with this server's own records. The release takes the place of a member's baseline.
 func (w *worker) checkRecovery(ctx context.Context, c *client.Client, rel string) (*recovery.Approval, error) {
 	known, ok := w.release(rel)
 	if !ok {
@@ -94,14 +97,29 @@ func (w *worker) checkRecovery(ctx context.Context, c *client.Client, rel string
 		return nil, err
 	}
 	offer := recovery.NewOffer(keyOf(w.seen.Service.Certificate), &response, nil)
+	baseline := recovery.Baseline{Allowed: policy}
+	// If the ledger does not admit the node, the operator has not opened the service: see plan.Service.NotAdmitted.
+	// So a service that asks for shares has the votes of members, who have allowed that machine.
+	if w.seen.Service.Status == tables.ServiceWaitingForRecoveryShares {
+		err = recovery.Lift("recovery:"+offer.Key, &baseline)
+	}
+	if err != nil {
+		return nil, err
+	}
+	seen := func(string) (*recovery.Seen, error) { return &recovery.Seen{Baseline: baseline}, nil }
 	verdict, err := signing.Judge(nil, offer, signing.Facts{
 		Known:   recovery.Known{Key: w.lostKey(offer), Hardware: true},
+		State:   signing.State{Seen: seen},
 		Options: evidence.Options{Policy: new(evidence.Policy).Admitted(policy), Roots: w.m.o.Roots},
 	})
 	if err != nil {
 		return nil, err
 	}
-	return verdict.Accept(recovery.Consent{Verdict: verdict.ID})
+	other := slices.IndexFunc(verdict.Doubts, func(d recovery.Finding) bool { return !slices.Contains(ofTheLedger, d.Kind) })
+	if other >= 0 && verdict.Refusal == nil {
+		return nil, &verdict.Doubts[other]
+	}
+	return verdict.Accept(recovery.Consent{Loss: verdict.Lost, Verdict: verdict.ID})
 }
 
 // lostKey returns the key of the recovered ledger, if the network has had it. A backup may be of any of its keys.

@@ -3,15 +3,18 @@ package observe
 import (
 	"context"
 	"fmt"
+	"net/http"
 	"slices"
 	"time"
 
+	"synod"
 	"synod/client"
 	"synod/internal/crypto/attest"
 	"synod/internal/govwire"
 	"synod/internal/managed/provision/plan"
 	"synod/internal/managed/provision/release"
 	"synod/internal/member/candidate"
+	"synod/internal/store/founding"
 	"synod/internal/store/tables"
 )
 
@@ -73,6 +76,27 @@ func (w *Watcher) ReadMembers(ctx context.Context, c *client.Client, o *plan.Obs
 	if o.MissingOperator != nil && !enough && !recovery.Resumed {
 		o.MissingOperator.Unrecoverable = !membersCanRecover(all, recovery)
 	}
+	if o.Service.OperatorHolds && o.Service.Status == tables.ServiceRecovering {
+		return readAdmission(ctx, c, o)
+	}
+	return nil
+}
+
+// readAdmission sets plan.Service.NotAdmitted. A node without a founding statement gets no share from hardware.
+func readAdmission(ctx context.Context, c *client.Client, o *plan.Observed) error {
+	var answer founding.Answer
+	_, err := c.Get(ctx, "/node/founding", &answer)
+	if err != nil && !synod.HasStatus(err, http.StatusNotFound) {
+		return fmt.Errorf("read the founding statement: %w", err)
+	}
+	if answer.Current == nil {
+		return nil
+	}
+	statement, err := founding.Parse(answer.Current.Statement)
+	if err != nil {
+		return err
+	}
+	o.Service.NotAdmitted = statement.Previous != nil && statement.Previous.NotAdmitted != ""
 	return nil
 }
 

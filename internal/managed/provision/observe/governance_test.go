@@ -1,6 +1,7 @@
 package observe
 
 import (
+	"encoding/json"
 	"fmt"
 	"net/http"
 	"strings"
@@ -8,10 +9,12 @@ import (
 	"time"
 
 	"synod"
+	"synod/internal/lab/testkit"
 	"synod/internal/managed/model"
 	"synod/internal/managed/provision/member"
 	"synod/internal/managed/provision/plan"
 	"synod/internal/managed/provision/provisiontest"
+	"synod/internal/store/founding"
 	"synod/internal/store/tables"
 )
 
@@ -79,6 +82,28 @@ func TestRecoveryWithoutSharesAsksForANewNetwork(t *testing.T) {
 		o.Restored = true
 		if hopeless && !plan.NothingToDo(plan.Next(d, o)) {
 			t.Errorf("%s: a restore does not end", recovery)
+		}
+	}
+}
+
+func TestOperatorOpensNoServiceOnAMachineThatItsLedgerRefuses(t *testing.T) {
+	t.Parallel()
+	operator := testkit.Must(member.Load(member.Options{Dir: t.TempDir()}, time.Now))
+	for reason, want := range map[string]plan.StepKind{"": plan.StepReopen, "chip": plan.StepWaitMembers} {
+		statement := founding.Statement{Version: founding.Version, Previous: &founding.Previous{Last: synod.TxID{View: 2, SeqNo: 9}, NotAdmitted: reason}}
+		row := testkit.Must(json.Marshal(tables.Founding{Statement: testkit.Must(json.Marshal(statement))}))
+		address, service := provisiontest.NewNode(t, func(w http.ResponseWriter, _ *http.Request) {
+			const members = `[{"memberId":%[1]q,"status":"Active","publicEncryptionKey":"x","recoveryRole":"Participant"},{"memberId":"m0","status":"Active"}]`
+			_, _ = fmt.Fprintf(w, `{"value":`+members+`,"service_status":"Recovering","members":{%[1]q:false},"current":%[2]s}`, string(operator.ID()), row)
+		})
+		w := NewWatcher("bank", operator)
+		t.Cleanup(w.Close)
+		o := provisiontest.Scene("0 Pvt")
+		o.Service.Status, o.Service.Holders = tables.ServiceRecovering, 0
+		err := w.ReadMembers(t.Context(), testkit.Must(w.client(address, service, time.Minute)), &o)
+		steps := plan.Next(model.Desired{NodeCount: 1, Zones: []string{"a"}, RunningState: model.RunningActive}, o)
+		if err != nil || len(steps) != 1 || steps[0].Kind != want {
+			t.Errorf("%q: got %v and the steps %v, want %s", reason, err, steps, want)
 		}
 	}
 }

@@ -137,6 +137,8 @@ type Service struct {
 	SharesMissing []string
 	// CannotOpen says why nobody can open the recovered service, and what to do instead; usually "".
 	CannotOpen string
+	// NotAdmitted: the recovering node says that the join policy of its ledger does not admit it. It is read only if OperatorHolds.
+	NotAdmitted bool
 	// Resumes: the service resumes from sealed secrets, and opens automatically.
 	Resumes bool
 	// WritesWait is nil if enough nodes vote.

@@ -44,8 +44,9 @@ func (p *planner) planOldNodes() {
 	p.add(Step{Kind: StepFail, Ordinal: -1, Reason: model.CodeOperationNotAllowed, Message: p.o.describeOldNodes()})
 }
 
-// membersDecideCode reports whether a recovery brings new code to a service on hardware, which members have never
-// allowed. Then they must vote to open the service, even if the operator holds the only share.
+// membersDecideCode reports whether a service on hardware recovers on code or a machine that members have never allowed,
+// or have banned. Then they must vote to open the service, even if the operator holds the only share.
 func (o *Observed) membersDecideCode() bool {
-	return o.LeavesOldRelease && len(o.TargetCode[release.SNPHostData]) > 0 && o.Service.Members > 1
+	hasNewCode := o.LeavesOldRelease && len(o.TargetCode[release.SNPHostData]) > 0
+	return (hasNewCode || o.Service.NotAdmitted) && o.Service.Members > 1
 }
