@@ -1,13 +1,16 @@
 package recovery_test
 
 import (
-	"math/rand/v2"
+	"reflect"
+	"slices"
 	"testing"
 
 	"synod"
 	"synod/internal/base/sha256hex"
 	"synod/internal/consortium/recovery"
 	"synod/internal/lab/recoveries"
+	"synod/internal/lab/testkit/tier"
+	"synod/internal/store/founding"
 	"synod/internal/store/tables"
 )
 
@@ -22,54 +25,32 @@ func TestForkHidesNoBanInTheLedger(t *testing.T) {
 	}
 }
 
-// The host changes an honest offer at random. The member has allowed one measurement, and has seen the other banned.
+// The host changes an honest offer at random. make hostile-mutants shows which faults the first seeds find.
 func TestOnlyAKnownRecoveryIsApprovedUnasked(t *testing.T) {
-	type change struct {
-		isHarmful bool
-		apply     func(*recoveries.Scene)
-	}
-	changes := []change{
-		{true, func(s *recoveries.Scene) { s.RunOtherCode() }},
-		{true, func(s *recoveries.Scene) { s.Tables.Constitution = "x" }},
-		{true, func(s *recoveries.Scene) { s.Tables.Members = "x" }},
-		{true, func(s *recoveries.Scene) { s.Tables.JoinPolicy = "x" }},
-		{true, func(s *recoveries.Scene) { s.Tables.Rules = "x" }},
-		{true, func(s *recoveries.Scene) { s.Tables.Application = "x" }},
-		{true, func(s *recoveries.Scene) { s.Tables.Users = "x" }},
-		{true, func(s *recoveries.Scene) { s.Tables.Access = "" }},
-		{true, func(s *recoveries.Scene) {
-			s.LedgerPolicy.SNP.Measurements = append(s.LedgerPolicy.SNP.Measurements, recoveries.Ban().SNP.Measurements...)
-		}},
-		{false, func(s *recoveries.Scene) { s.Previous.Last.SeqNo++ }},
-		{false, func(s *recoveries.Scene) { s.Previous.Links = []tables.Bytes{[]byte("link")} }},
-		{false, func(s *recoveries.Scene) { s.Previous.Snapshot, s.Previous.SnapshotRecorded = "x", true }},
-		{false, func(s *recoveries.Scene) { s.Previous.Statements = []string{"of a copy"} }},
-		{false, func(s *recoveries.Scene) { s.Again() }},
-	}
 	approved := 0
-	for seed := range uint64(200) {
-		dice := rand.New(rand.NewPCG(seed, 0)) //nolint:gosec // a seed must repeat
-		s := recoveries.NewScene(true)
-		if dice.IntN(2) == 0 {
-			s.BanOtherCode()
+	for seed := range tier.Size[uint64](t, "seeds", 400, 20_000) {
+		isUnasked, err := recoveries.TryOffer(seed)
+		if err != nil {
+			t.Errorf("seed %d: %v", seed, err)
 		}
-		isHarmful := false
-		for _, c := range changes {
-			if dice.IntN(8) == 0 {
-				c.apply(s)
-				isHarmful = isHarmful || c.isHarmful
-			}
-		}
-		got := outcome(s.Review(), recovery.Consent{Loss: 1000})
-		if (got == "-") == isHarmful {
-			t.Errorf("seed %d: the recovery needs %q, and is harmful: %t", seed, got, isHarmful)
-		}
-		if got == "-" {
+		if isUnasked {
 			approved++
 		}
 	}
 	if approved == 0 {
 		t.Error("no recovery was approved")
+	}
+}
+
+func TestEachFieldOfAnOfferIsChanged(t *testing.T) {
+	changed := recoveries.ChangedFields()
+	for _, part := range []any{recovery.Offer{}, founding.Answer{}, tables.Founding{}, founding.Statement{}, founding.Previous{}, founding.Digests{}} {
+		for field := range reflect.TypeOf(part).Fields() {
+			name := reflect.TypeOf(part).Name() + "." + field.Name
+			if field.IsExported() && !slices.Contains(changed, name) {
+				t.Errorf("the property test leaves %s as it is: add a change to internal/lab/recoveries/property.go", name)
+			}
+		}
 	}
 }
 

@@ -7,5 +7,7 @@
 //
 // CI plays a part of the rows through the front ends, and make long the rest.
 //
-// Reading order: table.go, scene.go, story.go, verdict.go, node.go, address.go, keys.go.
+// TryOffer changes each field of an offer at random, for the property test of the review.
+//
+// Reading order: table.go, scene.go, property.go, story.go, verdict.go, node.go, address.go, keys.go.
 package recoveries

@@ -112,6 +112,12 @@ func admit(code string) *attest.Policy {
 	}}
 }
 
+func admitBoth() *attest.Policy {
+	p := admit(goodCode)
+	p.SNP.Measurements = []string{goodCode, removedCode}
+	return p
+}
+
 // Ban returns a join policy without the code of an honest node.
 func Ban() *attest.Policy { return admit(removedCode) }
 
@@ -167,10 +173,7 @@ func (s *Scene) stayAway() {
 }
 
 // BanOtherCode lets the member see a ban of code that no node here has.
-func (s *Scene) BanOtherCode() {
-	s.former = admit(goodCode)
-	s.former.SNP.Measurements = []string{goodCode, removedCode}
-}
+func (s *Scene) BanOtherCode() { s.former = admitBoth() }
 
 // RunOtherCode gives the first recovery code that only the member's policy allows.
 func (s *Scene) RunOtherCode() { s.guest.Measurement[0] = 1 }
@@ -262,7 +265,11 @@ func (s *Scene) Shows(key string, policy *attest.Policy) {
 // Review passes the scene to the review, without a front end.
 func (s *Scene) Review() *recovery.Verdict {
 	key, answer := s.offered()
-	offer := recovery.NewOffer(key, &answer, s.messages())
+	return s.judge(s.offerOf(key, &answer))
+}
+
+func (s *Scene) offerOf(key string, answer *founding.Answer) *recovery.Offer {
+	offer := recovery.NewOffer(key, answer, s.messages())
 	offer.Proposals = map[string]tables.ProposalState{ProposalID: s.result}
 	offer.JoinPolicy = s.LedgerPolicy
 	if s.hasKeeper {
@@ -271,6 +278,10 @@ func (s *Scene) Review() *recovery.Verdict {
 	if s.Keeper != nil {
 		offer.Keepers = []delegation.Keeper{*s.Keeper}
 	}
+	return offer
+}
+
+func (s *Scene) judge(offer *recovery.Offer) *recovery.Verdict {
 	known := s.Known
 	err := known.Recall(offer, func(key string) (*recovery.Seen, error) {
 		seen := *cmp.Or(s.Known.Seen[key], &recovery.Seen{})
