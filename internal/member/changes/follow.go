@@ -7,10 +7,12 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"slices"
 
 	"synod"
 	"synod/client"
 	"synod/internal/consortium/majority"
+	"synod/internal/consortium/recovery"
 	"synod/internal/crypto/attest"
 	"synod/internal/member/state"
 	"synod/internal/node/gov"
@@ -41,6 +43,17 @@ type Result struct {
 	Mark   Mark // belongs to the watch's anchor
 	// JoinPolicy is that of verified rows, if this call has read any.
 	JoinPolicy *attest.Policy
+
+	shown recovery.Baseline // has seen each join policy in the feed
+}
+
+// undoneBans returns the bans in a feed whose join policy no votes explain. A host that poses as the service can show the
+// ballots for a ban, and then put the row back. The join policy at the end of the feed hides that ban.
+func (r Result) undoneBans() recovery.Baseline {
+	if r.Findings == nil || r.Disputed[founding.GroupJoinPolicy] == "" {
+		return recovery.Baseline{}
+	}
+	return r.shown
 }
 
 var errOtherRows = errors.New("the writes that the node shows do not lead to its digests")
@@ -66,7 +79,15 @@ func (f *Follower) Follow(ctx context.Context, before *founding.Anchor, mark Mar
 	}
 	result := Result{Findings: &judge.Findings, Unread: damage, Mark: mark}
 	if damage == nil && written {
-		result.Unread = f.read(ctx, majority.Tables(), before.Committed, last, judge.Add, others...)
+		result.shown.Shown = joinPolicyOf(s.Rows)
+		add := func(seqno synod.SeqNo, writes []majority.Write) error {
+			err := judge.Add(seqno, writes)
+			if s.Hardware && s.Rows != nil && slices.ContainsFunc(writes, isOfJoinPolicy) {
+				result.shown.See(joinPolicyOf(s.Rows), "")
+			}
+			return err
+		}
+		result.Unread = f.read(ctx, majority.Tables(), before.Committed, last, add, others...)
 	}
 	diverges := s.Rows != nil && !s.Rows.Match(&w.Anchor)
 	switch {
@@ -147,6 +168,8 @@ func (f *Follower) readOpen(ctx context.Context, rows majority.Rows, since synod
 	})
 	return earlier.Open, err
 }
+
+func isOfJoinPolicy(w majority.Write) bool { return slices.Contains(founding.JoinPolicyTables, w.Map) }
 
 func joinPolicyOf(rows majority.Rows) *attest.Policy {
 	if rows == nil {
