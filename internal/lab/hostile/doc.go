@@ -73,6 +73,22 @@
 // In TestHostCannotInventVotes, the host has the key of a service on hardware, and stands between a keeper and
 // a node. It invents, replays and exchanges ballots and their effects. The keeper must follow none of them.
 //
+// # The baseline
+//
+// In TestHostCannotTalkMembersIntoAShare, the host has the keys and secrets of each node that has served. It poses as the
+// open service with any rows, and shows true ballots for them: from an earlier vote, from a copy, or too few. It appends
+// to a ledger under the true secret, cuts it, recovers it on any machine, and fails any request. Members run synod, and
+// follow each hint but that to lift a ban. A vote or a share is a breach:
+//
+//   - if its sender has voted for a ban of the machine, or has seen one, whatever it has confirmed;
+//   - if its sender does not allow the machine, and has confirmed no question about a machine;
+//   - if its sender does not know the tables, and has confirmed no question. An accepted loss does not count.
+//
+// A share is also a breach if the recovered service admits what its sender knows as banned. Members must be able to open
+// each honest recovery. Keepers must do so without a person, unless a keeper has not polled a change, its member's ban is
+// undecided, or it has reported that it is blocked. This search lifts no ban, bans no chip, and changes no founding statement.
+// TestHostCannotChangeAnOffer does the last: it plays the property test of package recovery, for its mutants.
+//
 // # Retention
 //
 // In TestHostCannotAbuseRetention, members vote for cuts, and the host keeps every file that goes. It shows an auditor
@@ -149,6 +165,13 @@
 //	impostor_recording_test.go  the true history, and the recoveries after it
 //	impostor_lies_test.go       the transactions that the host invents
 //	impostor_node_test.go       its responses
+//
+// For the baseline:
+//
+//	baseline_test.go          the plans, and the test of the default threshold
+//	baseline_oracle_test.go   what each member may know, and must remember
+//	baseline_members_test.go  what members and keepers do
+//	baseline_host_test.go     how the host poses, forges and fails requests
 //
 // For retention:
 //

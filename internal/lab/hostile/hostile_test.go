@@ -36,7 +36,7 @@ var (
 	traced    = flag.Bool("moves", false, "log the moves of every seed, and their results")
 )
 
-// search is one of the seven searches.
+// search is one of the searches.
 type search struct {
 	test, mutants string // the names of its test, and of its file with mutants
 	describe      func(game) string
@@ -86,7 +86,8 @@ type game struct {
 
 func mutants(t *testing.T) []mutant {
 	return slices.Concat(custodySearch.readMutants(t), productSearch.readMutants(t), consentSearch.readMutants(t),
-		keeperSearch.readMutants(t), seatSearch.readMutants(t), impostorSearch.readMutants(t), retentionSearch.readMutants(t))
+		keeperSearch.readMutants(t), seatSearch.readMutants(t), impostorSearch.readMutants(t), retentionSearch.readMutants(t),
+		baselineSearch.readMutants(t), offerSearch.readMutants(t))
 }
 
 func (s search) readMutants(t *testing.T) (list []mutant) {
@@ -109,7 +110,11 @@ const switchVariable = "SYNOD_CHECK_OFF"
 func withSwitches(t *testing.T, list []mutant) *mutate.Sources {
 	sources := testkit.Must(mutate.Read(testkit.Repo(),
 		"internal/node", "internal/store/founding", "internal/store/kv", "internal/ledgerapp", "internal/verify", "internal/trust", "internal/consortium", "internal/member", "internal/cli/command", "constitutions/seats"))
-	for _, m := range list {
+	for i, m := range list {
+		isRepeated := slices.ContainsFunc(list[:i], func(earlier mutant) bool { return earlier.what == m.what })
+		if isRepeated && m.changes == "" { // a second search has to find it too
+			continue
+		}
 		off := func(string) string { return fmt.Sprintf("(checkOff == %q)", m.what) }
 		if err := sources.Plant(m.changes, off); err != nil {
 			t.Errorf("%s: fit %s to the code: %v", m.what, m.search.mutants, err)

@@ -8,20 +8,24 @@ import (
 	"synod"
 	"synod/client"
 	"synod/internal/base/sha256hex"
+	"synod/internal/crypto/attest"
 	"synod/internal/crypto/cose"
 	"synod/internal/lab/testkit"
 	"synod/internal/member/state"
-	"synod/internal/store/founding"
 	"synod/internal/store/tables"
 )
 
-// aim is what an impostor wants a keeper to accept.
+// aim is what an impostor wants a keeper or a member to accept.
 type aim string
 
 const (
 	atCode   aim = "the faulty image"
 	atRules  aim = "the host's constitution"
 	atMember aim = "the intruder as a member"
+
+	atFirmware aim = "old firmware"
+	atUser     aim = "the user whom members admit for a time"
+	atIntruder aim = "the intruder as a user"
 )
 
 // effect is an action with the rows that it would write.
@@ -30,18 +34,31 @@ type effect struct {
 	writes []client.ChangedValue
 }
 
-func (r *recording) effectOf(a aim) effect {
+func (n *network) effectOf(a aim) effect {
 	switch a {
 	case atRules:
 		text := hostsConstitution()
 		return effect{client.Action{Name: "set_constitution", Args: object{"constitution": text}}, []client.ChangedValue{jsonRow(tables.Constitution, tables.UnitKey(), text)}}
 	case atMember:
-		id := r.intruder.signer.ID()
-		cert := client.ChangedValue{Map: tables.MemberCerts, Key: []byte(id), Value: []byte(r.intruder.cert)}
-		return effect{setMember(r.intruder), []client.ChangedValue{cert, jsonRow(tables.Members, id, tables.MemberInfo{Status: tables.MemberActive})}}
+		id := n.intruder.signer.ID()
+		cert := client.ChangedValue{Map: tables.MemberCerts, Key: []byte(id), Value: []byte(n.intruder.cert)}
+		return effect{setMember(n.intruder), []client.ChangedValue{cert, jsonRow(tables.Members, id, tables.MemberInfo{Status: tables.MemberActive})}}
+	case atUser, atIntruder:
+		user := map[aim]*person{atUser: n.visitors[0], atIntruder: n.intruder}[a]
+		cert := client.ChangedValue{Map: tables.UserCerts, Key: []byte(user.signer.ID()), Value: []byte(user.cert)}
+		return effect{client.Action{Name: "set_user", Args: object{"cert": user.cert}}, []client.ChangedValue{cert}}
+	case atFirmware:
+		row := jsonRow(tables.SNPTCBVersions, milan, tables.TCBVersion(tcbRow(brokenTCB)))
+		if n.platform == attest.PlatformTDX {
+			row = jsonRow(tables.TDXMinimumTCB, tables.UnitKey(), brokenEvaluation)
+		}
+		return effect{n.admission(oldFirmware, true), []client.ChangedValue{row}}
 	case atCode:
 	}
-	return effect{r.measurementAction("add", faulty), writesTo(r.firstVote(afterBan)[2].Writes, founding.JoinPolicyTables...)}
+	table := map[attest.Platform]string{
+		attest.PlatformSNP: tables.SNPMeasurements, attest.PlatformTDX: tables.TDXMeasurements, attest.PlatformAzureCVM: tables.AzureCVMMeasurements,
+	}[n.platform]
+	return effect{n.admission(faulty, true), []client.ChangedValue{jsonRow(table, n.measurement(faulty), tables.AllowedToJoin)}}
 }
 
 // lies has what an impostor adds to a stage. The first founder is its accomplice, and signs all that it wants.

@@ -85,13 +85,17 @@ func (n *network) awaitOpening(s *service) {
 	}
 	shares := 0
 	for _, e := range n.history(s)[len(s.from.ledger):] {
-		if (book{e}).writes(tables.SubmittedShares) && !(book{e}).writes(tables.Service) {
+		if isShare(e) {
 			shares++
 		}
 	}
-	if shares >= sharesNeeded {
-		n.must("a service opens with keepers' shares", n.surely(s.process, s.isOpen))
+	if shares > len(s.members)/2 {
+		n.must("a service opens with enough shares", n.surely(s.process, s.isOpen))
 	}
+}
+
+func isShare(e *ledger.Entry) bool {
+	return book{e}.writes(tables.SubmittedShares) && !book{e}.writes(tables.Service)
 }
 
 func (b book) writes(table string) bool {

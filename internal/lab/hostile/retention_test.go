@@ -34,7 +34,7 @@ func TestHostCannotAbuseRetention(t *testing.T) { retentionSearch.run(t) }
 // retentionMove is a step of the host or of the members. Its error is a finding.
 type retentionMove interface{ play(*retaining) error }
 
-func describeAll(moves []retentionMove) (texts []string) {
+func describeAll[M any](moves []M) (texts []string) {
 	for _, m := range moves {
 		texts = append(texts, describe(m))
 	}
