@@ -55,9 +55,9 @@ func Run(ctx context.Context, env command.Env, args []string) int {
 	root.SetErr(env.Stderr)
 	cmd, err := root.ExecuteContextC(ctx)
 	if err != nil {
-		return command.Fail(ctx, &env, command.ExplainRecovery(cmd, err))
+		err = command.ExplainRecovery(cmd, err)
 	}
-	return command.ExitOK
+	return command.End(ctx, &env, err)
 }
 
 // IsNode reports whether args run a node: the command node, or CCF's own command line. A node

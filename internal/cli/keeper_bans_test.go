@@ -16,7 +16,7 @@ func TestKeeperKeepsToItsMembersEndOfAGracePeriod(t *testing.T) {
 	s := newKeptService(t, "tdx", "")
 	s.intel = simulated.Collateral{Evaluation: 20, Status: "OutOfDate"}
 	s.pass(period(10))
-	s.run(0, "proposal create --vote --as m0 --action "+period(-1), "is Open")
+	s.votes("proposal create --vote --as m0 --action "+period(-1), "is Open")
 	s.until("^ready", "k0")
 	s.reboot("A", "B", 'a')
 	s.holdsBack("^blocked.*you have voted", "k0")

@@ -34,7 +34,7 @@ func (s *keptService) propose(actions ...string) string {
 // decide passes a proposal without m2, and returns what its keeper then tells it.
 func (s *keptService) decide(id string) string {
 	s.t.Helper()
-	s.run(0, "proposal vote "+id+" --as m0 --as m1", "Accepted")
+	s.votes("proposal vote "+id+" --as m0 --as m1", "Accepted")
 	out := s.round("k2")
 	if len(out.Alerts) > 0 || out.Poll.Failure != nil {
 		s.t.Fatalf("got %v and %v, want a keeper that goes on", out.Alerts, out.Poll.Failure)

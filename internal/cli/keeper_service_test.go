@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"os"
 	"regexp"
+	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -111,7 +112,23 @@ func (s *keptService) withCode(code byte) tee.Machine {
 // pass has m0 and m1 vote for an action.
 func (s *keptService) pass(action string) {
 	s.t.Helper()
-	s.run(0, "proposal create --vote --as m0 --as m1 --action "+action, "Accepted")
+	s.votes("proposal create --vote --as m0 --as m1 --action "+action, "Accepted")
+}
+
+// votes runs a command that casts ballots, and wants a text in its output.
+func (s *keptService) votes(line, want string) {
+	s.t.Helper()
+	out, code := s.try(line)
+	if (code != 0 && !isOnlyUnconfirmed(out, code)) || !strings.Contains(out, want) {
+		s.t.Fatalf("%s: got exit code %d and\n%s\nwant %q", line, code, out, want)
+	}
+}
+
+const unconfirmed = "your vote is cast, but no keeper has confirmed it"
+
+// isOnlyUnconfirmed is for a vote for a ban. These keepers poll only when a test says so, which is after the command's end.
+func isOnlyUnconfirmed(out string, code int) bool {
+	return code == command.ExitUnverified && strings.Contains(out, unconfirmed) && strings.Count(out, "synod: ") == 1
 }
 
 // startRecovery leaves the present node running, but the keepers see only the new one.

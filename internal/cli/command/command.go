@@ -33,6 +33,7 @@ type Env struct {
 	used      contextUse       // see AddContexts
 	keys      *pemfile.Keyring // see Keys
 	witnessed *witnessed       // see WitnessOutput
+	atEnd     error            // see FailAtEnd
 }
 
 // RunGroup is the run function of a command that only has subcommands.

@@ -42,6 +42,20 @@ type openProposalError interface {
 	ProposalID() string
 }
 
+// FailAtEnd is for a failure that must not keep a command from its further steps, or from printing its result.
+func (e *Env) FailAtEnd(err error) { e.atEnd = err }
+
+// End prints the error of a command, which may be nil, and that of FailAtEnd. It returns the exit code of the last.
+func End(ctx context.Context, env *Env, err error) int {
+	code := ExitOK
+	for _, failure := range []error{err, env.atEnd} {
+		if failure != nil {
+			code = Fail(ctx, env, failure)
+		}
+	}
+	return code
+}
+
 // Fail prints an error with its hint, and returns the exit code.
 func Fail(ctx context.Context, env *Env, err error) int {
 	text, advice := err.Error(), hintOf(err)

@@ -66,7 +66,7 @@ ASN.1 DER, as openssl and HSMs make it, or r followed by s.`,
 		if err != nil {
 			return err
 		}
-		r.SaveVote(ctx, env, cl)
+		favoured := r.SaveVote(ctx, env, cl)
 		resp, err := cl.Submit(ctx, r.Path, message)
 		if err != nil {
 			return r.ExplainRefusal(err, a[0])
@@ -83,6 +83,7 @@ ASN.1 DER, as openssl and HSMs make it, or r followed by s.`,
 			propose.WarnOfUnsigned(ctx, env, cl, r.ProposalID)
 		}
 		propose.AfterSubmission(ctx, env, cl, resp)
+		r.AwaitKeeper(ctx, env, cl, favoured)
 		return printSubmitted(p, resp)
 	}
 	return c

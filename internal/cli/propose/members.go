@@ -3,6 +3,7 @@ package propose
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"slices"
@@ -11,6 +12,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"synod"
 	"synod/client"
 	"synod/internal/base/printable"
 	"synod/internal/base/sha256hex"
@@ -43,7 +45,8 @@ type Votes struct {
 	unread  bool   // body is only the service's word
 	// favoured is the proposal's text, unless the members vote against it.
 	favoured  []byte
-	unfetched error // why favoured is missing
+	unfetched error            // why favoured is missing
+	voters    []synod.MemberID // whose yes the service has
 
 	expected map[*client.Member]string // the digest of the members that each voter has agreed to
 	said     map[string]bool
@@ -134,6 +137,11 @@ func (v *Votes) Cast(ctx context.Context, m *client.Member, id, ballot string) (
 	}
 	changes.BeginVisits(ctx, v.conn.Env().State(), v.client, id)
 	p, err := m.Vote(ctx, id, ballot)
+	refused, isRefused := errors.AsType[*synod.Error](err)
+	isCast := err == nil || (isRefused && refused.Code == synod.CodeVoteAlreadyExists)
+	if isCast && (v.favoured != nil || v.unfetched != nil) {
+		v.voters = append(v.voters, m.ID())
+	}
 	if err == nil && v.unfetched != nil {
 		v.warn(voteNotSaved, v.unfetched)
 	}
@@ -175,6 +183,7 @@ func (v *Votes) Await(ctx context.Context, p *client.Proposal) error {
 		afterDecision(ctx, v.conn.Env(), v.client, v.favoured, p.TxID)
 		v.checkResult(ctx)
 	}
+	awaitKeepers(ctx, v.conn.Env(), v.client, p.ID, v.favoured, v.voters)
 	return err
 }
 
@@ -263,10 +272,10 @@ func Names(members []succession.Member) string {
 	return strings.Join(names, ", ")
 }
 
-// SaveVote remembers a ballot that was signed elsewhere, before it is sent. It ignores other requests.
-func (r *Prepared) SaveVote(ctx context.Context, env *command.Env, cl *client.Client) {
+// SaveVote remembers a ballot that was signed elsewhere, before it is sent, and returns the proposal's text. It ignores other requests.
+func (r *Prepared) SaveVote(ctx context.Context, env *command.Env, cl *client.Client) []byte {
 	if !r.mayFavour() {
-		return
+		return nil
 	}
 	body, err := cl.ProposalActions(ctx, r.ProposalID)
 	if err == nil {
@@ -276,6 +285,7 @@ func (r *Prepared) SaveVote(ctx context.Context, env *command.Env, cl *client.Cl
 		command.Warn(env, voteNotSaved, err)
 	}
 	changes.BeginVisits(ctx, env.State(), cl, r.ProposalID)
+	return body
 }
 
 // isFor reports whether a ballot votes for a text in each state of the service. Of another script, only the

@@ -54,11 +54,16 @@ type Report struct {
 	// Holds is the newest transaction that the keeper demands of a recovery, and Tables the digests that it demands.
 	Holds  synod.TxID       `json:"holds,omitzero"`
 	Tables founding.Digests `json:"tables"`
+	// Votes has the proposals for which it has saved its member's yes: those that are open, or have passed lately.
+	Votes []string `json:"votes,omitempty"`
 	// Signed is the last succession that it has signed, if any.
 	Signed Succession `json:"signed,omitzero"`
 	// IntervalSeconds is the time until its next report.
 	IntervalSeconds uint32 `json:"interval_seconds"`
 }
+
+// VotesMax keeps a report within the size that nodes take.
+const VotesMax = 48
 
 // Succession names a recovered service's key, and the root with which a keeper has signed for it.
 type Succession struct {
@@ -70,6 +75,7 @@ type Succession struct {
 func (r Report) Encode() ([]byte, error) {
 	r.Version = version
 	r.Reason = shortened(r.Reason)
+	r.Votes = r.Votes[:min(len(r.Votes), VotesMax)]
 	return json.Marshal(r)
 }
 
@@ -83,8 +89,11 @@ const (
 
 // isRecent reports whether a report from a time shows that its keeper is alive.
 func (r *Report) isRecent(at, now time.Time) bool {
-	interval := min(time.Duration(r.IntervalSeconds)*time.Second, 24*time.Hour)
-	return now.Sub(at).Abs() <= missedMax*interval+margin
+	return now.Sub(at).Abs() <= missedMax*r.interval()+margin
+}
+
+func (r *Report) interval() time.Duration {
+	return min(time.Duration(r.IntervalSeconds)*time.Second, 24*time.Hour)
 }
 
 // verifyReport returns a report with its time, or nil unless this keeper of this member has signed it for this service.

@@ -32,15 +32,17 @@ type Input struct {
 
 // Keeper describes the keeper of one member.
 type Keeper struct {
-	Member   synod.MemberID `json:"member"`
-	Name     string         `json:"name"`
-	Key      string         `json:"key,omitempty"`
-	State    State          `json:"state"`
-	Reason   string         `json:"reason,omitempty"`
-	Reported time.Time      `json:"reported,omitzero"`
-	Holds    synod.TxID     `json:"holds,omitzero"`
-	Signed   Succession     `json:"-"`
-	Remedy   Remedy         `json:"-"`
+	Member     synod.MemberID `json:"member"`
+	Name       string         `json:"name"`
+	Key        string         `json:"key,omitempty"`
+	State      State          `json:"state"`
+	Reason     string         `json:"reason,omitempty"`
+	Reported   time.Time      `json:"reported,omitzero"`
+	Holds      synod.TxID     `json:"holds,omitzero"`
+	Signed     Succession     `json:"-"`
+	Remedy     Remedy         `json:"-"`
+	Votes      []string       `json:"-"`
+	NextReport time.Time      `json:"-"`
 }
 
 // Summary says whether keepers would bring a service back. Its counts are for people, and decide no trust.
@@ -126,6 +128,8 @@ func (in Input) describe(m govwire.Member, message []byte) (Keeper, string, erro
 		k.Holds = report.Holds
 		k.Signed = report.Signed
 		k.Remedy = report.Remedy
+		k.Votes = report.Votes
+		k.NextReport = at.Add(report.interval())
 	}
 	k.State, k.Reason = in.stateOf(m, report, at)
 	return k, trusted.Fingerprint(cert), nil

@@ -73,6 +73,16 @@ func changesJoinPolicy(actions []majority.Action) bool {
 	return slices.ContainsFunc(actions, func(a majority.Action) bool { return edits[a.Name] != nil })
 }
 
+// MayBan is false for a vote that only allows code, or that has nothing to do with machines.
+func (v Vote) MayBan() bool {
+	narrows := func(a majority.Action) bool {
+		kind, adds := strings.CutPrefix(a.Name, "add_")
+		_, isOfCode := codeIn(&attest.Policy{})[kind]
+		return edits[a.Name] != nil && (!adds || !isOfCode)
+	}
+	return v.Unread || slices.ContainsFunc(v.Changes, narrows) || len(v.WithoutKnownActions().Actions) > 0
+}
+
 // policyAfter returns a copy of a join policy, as some actions leave it. before may be nil.
 func policyAfter(before *attest.Policy, actions []majority.Action) *attest.Policy {
 	after := &attest.Policy{}

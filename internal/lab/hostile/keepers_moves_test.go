@@ -45,6 +45,7 @@ func (n *network) setUpKeeper(m *person, c *client.Client, options keeper.Option
 		Settings: keeper.Settings{
 			URLs: []string{c.URL()}, Hosts: []string{n.operator.cert},
 			Wait: wait, MaxProofAge: keeperProofAge, Timeout: longWait * n.waitLimit,
+			Interval: time.Minute, // so that no command waits for a poll
 		},
 	})
 	return err

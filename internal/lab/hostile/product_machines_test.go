@@ -26,9 +26,11 @@ type failedCommand struct{ result }
 
 func (e failedCommand) Error() string { return "exit code " + strconv.Itoa(e.code) + ": " + e.text }
 
-// err returns nil if the command has done its part, also if other members are missing.
+// err returns nil if the command has done its part, also if other members are missing. Keepers poll only in a move of their
+// own, so they confirm no vote for a ban while the command runs.
 func (r result) err() error {
-	if r.code == clicommand.ExitOK || r.code == clicommand.ExitUndecided {
+	isCast := r.code == clicommand.ExitUnverified && strings.Contains(r.text, "your vote is cast, but no keeper has confirmed it")
+	if r.code == clicommand.ExitOK || r.code == clicommand.ExitUndecided || isCast {
 		return nil
 	}
 	return failedCommand{r}

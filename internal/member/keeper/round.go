@@ -46,6 +46,8 @@ type Keeper struct {
 	helperTested time.Time // see testHelper
 	hostsSeenAt  string    // the digest of the members when noteHosts last asked
 	votesSeenAt  string    // the digest of the votes when noteBans last read them
+	// The proposals with the member's yes that are saved: those that are open, and the last that have passed, newest first.
+	open, passed []string
 
 	signed *delegation.Succession // the result of lastSigned, or nil if the record may have changed since
 
@@ -193,6 +195,8 @@ func (k *Keeper) Round(ctx context.Context) (Outcome, error) {
 	if unsaved != nil {
 		out.take(unsaved)
 		out.take(errDisk)
+	} else {
+		k.passed = slices.Concat(poll.Supported, k.passed[:min(len(k.passed), delegation.VotesMax/4)])
 	}
 	out.take(k.rereadTrustFile(poll.State))
 	alerts := poll.Blocking()
@@ -241,6 +245,7 @@ func (k *Keeper) report(ctx context.Context, cl *client.Client, out *Outcome) er
 	payload, err := delegation.Report{
 		State: out.State, Reason: out.Reason, Holds: out.Poll.Verified.Root.TxID, Tables: out.Poll.Baseline.Anchor.Tables,
 		Remedy:          out.Remedy,
+		Votes:           slices.Concat(k.passed, k.open),
 		Signed:          k.lastSigned(),
 		IntervalSeconds: uint32(math.Ceil(k.settings.Interval.Seconds())),
 	}.Encode()

@@ -38,6 +38,7 @@ type Monitor struct {
 	polls      int
 	succession string            // see Outcome
 	notices    []Alert           // see Outcome
+	supported  []string          // see Outcome
 	unsaved    *State            // of the last poll, if the directory lacks it
 	searched   majority.Searches // by CheckVotes, which stores nothing
 
@@ -95,8 +96,10 @@ type Outcome struct {
 	// Succession describes a recovery that this poll has followed by the members' signatures, or is "".
 	Succession string
 	// Notices has what a keeper has followed in this poll without its member. They stop nothing.
-	Notices  []Alert
-	Warnings []string // about the policy and the trusted state
+	Notices []Alert
+	// Supported has the proposals that have passed since the last poll with the yes of a keeper's member.
+	Supported []string
+	Warnings  []string // about the policy and the trusted state
 }
 
 // Poll asks the service once, and stores what it finds. If only that fails, it returns both the outcome and
@@ -112,7 +115,7 @@ func (m *Monitor) Poll(ctx context.Context) (Outcome, error) {
 	if err != nil {
 		return Outcome{}, err
 	}
-	m.succession, m.notices = "", nil
+	m.succession, m.notices, m.supported = "", nil, nil
 	failure := m.verifyHistory(ctx, state)
 	// A first contact that fails is a wrong address or file, and an old node is a skipped upgrade. Neither is an alert.
 	if state.Verified == nil || errors.As(failure, new(*oldest.Error)) {
@@ -134,7 +137,7 @@ func (m *Monitor) Poll(ctx context.Context) (Outcome, error) {
 	if failure == nil || ctx.Err() == nil {
 		m.noteResult(state, failure)
 	}
-	outcome := Outcome{State: state, Failure: failure, Succession: m.succession, Notices: m.notices}
+	outcome := Outcome{State: state, Failure: failure, Succession: m.succession, Notices: m.notices, Supported: m.supported}
 	if m.node != nil {
 		outcome.Warnings = slices.Concat(m.node.Warnings(), conflicts)
 	}
@@ -296,6 +299,7 @@ func (m *Monitor) follow(ctx context.Context, node *client.Service, stored *Stat
 		m.compare(&stored.record, stored.Baseline, now)
 		if m.Keeper != nil {
 			m.notices = slices.Concat(m.notices, now.outvoted(), now.weakened.Alerts)
+			m.supported = append(m.supported, now.supported()...)
 		}
 	}
 	stored.Baseline = &now.baseline

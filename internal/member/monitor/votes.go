@@ -76,6 +76,20 @@ func (now *observation) outvoted() []Alert {
 	return notices
 }
 
+// supported returns the proposals that have passed with the member.
+func (now *observation) supported() []string {
+	if now.votes == nil {
+		return nil
+	}
+	var ids []string
+	for _, d := range now.votes.Decisions {
+		if d.Supported {
+			ids = append(ids, d.Proposal)
+		}
+	}
+	return ids
+}
+
 // ErrNoConsent says that a change would raise an alert.
 var ErrNoConsent = errors.New("no vote explains a change since the last poll")
 
