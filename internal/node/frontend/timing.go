@@ -40,15 +40,21 @@ type timing struct {
 	linearizable bool
 	// isLinearizableAsked: the request itself asks for that, so an endpoint that cannot do it refuses.
 	isLinearizableAsked bool
+	// isOfLastRelease: a follower of 0.6.0 has forwarded the request, and expects its own timing and statuses. Its ledger sends
+	// the lines of a batch one by one, and tells the shipper after a status below 500 that nothing was written.
+	isOfLastRelease bool
 }
 
 // readTiming sets the timing of the request.
 func (x *execution) readTiming() error {
 	early := x.server.cfg.EarlyResponses
-	if x.forwarded && x.req.Header.Has(forwardedHeader) {
-		early = restoreTiming(x.req)
-	}
 	var t timing
+	switch {
+	case x.forwarded && x.req.Header.Has(forwardedHeader):
+		early = restoreTiming(x.req)
+	case x.forwarded && x.mount.isApplication():
+		early, t.isOfLastRelease = true, true
+	}
 	switch v := x.req.Header.Get(waitHeader); v {
 	case "":
 		if !early && !x.mount.node {

@@ -213,6 +213,33 @@ func TestPrimaryOfTheLastReleaseGetsHeadersThatItKnows(t *testing.T) {
 	}
 }
 
+// Such a follower would wait for one commit for each line of a batch, and make a shipper drop the batch after a 424.
+func TestFollowerOfTheLastReleaseGetsItsOwnTiming(t *testing.T) {
+	forwarded := func(header app.Header) *execution {
+		x := &execution{server: &Server{}, mount: &mount{}, req: &app.Request{Header: header}, forwarded: true}
+		err := x.readTiming()
+		if err != nil {
+			t.Fatal(err)
+		}
+		return x
+	}
+	for _, c := range []struct {
+		header app.Header
+		wait   wait
+		late   int
+	}{
+		{nil, waitNone, 504},
+		{app.Header{{Name: waitHeader, Value: "committed"}}, waitCommitted, 504},
+		{app.Header{{Name: forwardedHeader, Value: ",,"}}, waitCommitted, 424},
+	} {
+		x := forwarded(c.header)
+		late := x.respondCommitted(t.Context(), nil, synod.TxID{View: 2, SeqNo: 9}, outcome{status: synod.TxPending})
+		if x.wait != c.wait || late.Status != c.late {
+			t.Errorf("%+v: got the wait %d and the status %d", c, x.wait, late.Status)
+		}
+	}
+}
+
 // Microsoft's SDKs repeat a POST after 504.
 func TestForwardedWriteWithoutAResponseIsNotRepeated(t *testing.T) {
 	withDefaults(t, func(t *testing.T, s *fakeService) {

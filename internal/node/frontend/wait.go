@@ -193,7 +193,11 @@ func withheldIfPending(resp *app.Response) *app.Response {
 func (x *execution) respondCommitted(ctx context.Context, resp *app.Response, id synod.TxID, o outcome) *app.Response {
 	s := x.server
 	if o.status != synod.TxCommitted {
-		return withheld(id, o.status, true)
+		refusal := withheld(id, o.status, true)
+		if x.isOfLastRelease && refusal.Status == 424 {
+			refusal.Status = 504
+		}
+		return refusal
 	}
 	resp.Header.Set(statusHeader, string(o.status))
 	x.addProofs(ctx, resp, id, o.proof)
