@@ -112,7 +112,7 @@ func subjectOf(c *app.Context) (id, tenant string, err error) {
 	switch {
 	case len(accepted) == 0:
 		err = unauthenticated("The ledger accepts no tokens of the issuer %.200q. Members allow them with %s.", text("iss"), wire.SetIssuerAction)
-	case !c.Tx().Has(audiences.Name(), []byte(c.Caller.JWT.KeyIssuer)): // a key without a constraint can sign for any iss
+	case !c.Tx().Has(audiences.Name(), []byte(c.Caller.JWT.KeyIssuer)): // a key's constraint can name another issuer
 		err = unauthenticated("The token is signed with a key of %.200q. Members allow that issuer with %s.", c.Caller.JWT.KeyIssuer, wire.SetIssuerAction)
 	case !slices.ContainsFunc(accepted, func(audience string) bool { return slices.Contains(named, any(audience)) }):
 		err = unauthenticated("The token is for another audience. Ask for one with the aud %s.", accepted[0])

@@ -29,11 +29,8 @@ func newJWTAdd(env *command.Env) *cobra.Command {
 	c := propose.NewCommand(env, propose.Spec{
 		Use: "add ISSUER", Short: "Propose a token issuer, and vote for it",
 		Long: `Proposes set_jwt_issuer: tokens whose keys are in the JWKS of --jwks are accepted
-where an endpoint's policy is jwt. ISSUER names the issuer in the service.
-
-As in CCF, the iss claim of a token is compared only if the token's key has a
-member "issuer" in the JWKS: it must be equal. Add it to each key if the issuer's
-keys also sign tokens for others.
+where an endpoint's policy is jwt. A token's iss claim must be ISSUER, or what its
+key names as "issuer" in the JWKS.
 
 With --auto-refresh the primary fetches the keys from the OpenID provider at the
 URL ISSUER, at once and then every jwt.key_refresh_interval of its

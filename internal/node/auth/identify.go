@@ -61,7 +61,7 @@ func identifyAll(parts map[string]*app.Caller) (all Identity) {
 }
 
 // identifyToken names issuer and subject, which a refreshed token keeps. Tokens without a subject
-// share their issuer's name. A key without a constraint can sign for any issuer, so its own is the detail.
+// share their issuer's name. Two issuers' keys can sign for one iss, so the key's issuer is the detail.
 func identifyToken(t *app.JWTIdentity) Identity {
 	claims, _ := object(t.Payload) // it was parsed before
 	issuer, subject := t.KeyIssuer, ""

@@ -2,6 +2,7 @@ package auth
 
 import (
 	"bytes"
+	"cmp"
 	"crypto/x509"
 	"encoding/json"
 	"fmt"
@@ -92,8 +93,8 @@ func (a *attempt) tryJWT() (*app.Caller, *refusal, error) {
 			add("Current time %d is before token's Not Before (nbf) claim %d", a.now, *t.nbf)
 		case a.now > t.exp:
 			add("Current time %d is after token's Expiration Time (exp) claim %d", a.now, t.exp)
-		case key.Constraint != "" && !issuerAllowed(t.iss, t.tid, key.Constraint):
-			issuers = append(issuers, key.Constraint)
+		case !t.isOfIssuer(key):
+			issuers = append(issuers, cmp.Or(key.Constraint, key.Issuer))
 		default:
 			return &app.Caller{Policy: "jwt", JWT: &app.JWTIdentity{
 				KeyIssuer: key.Issuer, Header: t.header, Payload: t.payload,
@@ -107,6 +108,15 @@ func (a *attempt) tryJWT() (*app.Caller, *refusal, error) {
 		add("Kid %s failed issuer constraint validation %s", t.kid, strings.Join(issuers, ", "))
 	}
 	return nil, refuse("%s", strings.Join(reasons, "; ")), nil
+}
+
+// isOfIssuer reports whether a key may sign for the token's issuer. Providers sign for all their customers with one key. So a key that
+// names no issuer counts only for the one under which members have registered it. CCF accepts any issuer then.
+func (t *token) isOfIssuer(key tables.JWTKey) bool {
+	if key.Constraint == "" && t.iss == key.Issuer {
+		return true
+	}
+	return issuerAllowed(t.iss, t.tid, cmp.Or(key.Constraint, key.Issuer))
 }
 
 func (a *attempt) noteUnknownKey(t *token) {

@@ -123,7 +123,7 @@ func TestOtherCallersFindNoRecord(t *testing.T) {
 		first, other *app.Caller
 		refused      bool
 	}{
-		// A key without a constraint signs any iss.
+		// A key's constraint can name another issuer.
 		"an issuer names another":   {token("a", `{"iss":"a","sub":"ann"}`), token("b", `{"iss":"a","sub":"ann"}`), true},
 		"issuers name nobody":       {token("a", `{"sub":"ann"}`), token("b", `{"sub":"ann"}`), false},
 		"names that print the same": {&app.Caller{Custom: secret("ann")}, &app.Caller{Custom: secret("eve")}, false},

@@ -275,8 +275,11 @@ func (who *caller) meets(p app.Policy) *app.Caller {
 		return who.Member.as(p)
 	case app.JWT.Name():
 		if who.JWT != nil {
+			var claims map[string]any
+			_ = json.Unmarshal(who.JWT, &claims) // claims of another form name no issuer
+			issuer, _ := claims["iss"].(string)
 			return &app.Caller{Policy: p.Name(), JWT: &app.JWTIdentity{
-				KeyIssuer: "https://issuer.test", Header: json.RawMessage(`{"alg":"ES256","kid":"test"}`), Payload: who.JWT,
+				KeyIssuer: cmp.Or(issuer, "https://issuer.test"), Header: json.RawMessage(`{"alg":"ES256","kid":"test"}`), Payload: who.JWT,
 			}}
 		}
 	}

@@ -302,7 +302,7 @@ export const forms = {
         name: 'keys',
         label: 'Key set',
         rows: 4,
-        hint: 'The claim iss of a token is checked only if its key has a member “issuer”',
+        hint: 'A key counts only for this issuer, unless it names another in “issuer”',
         when: v => !fetched(v),
       },
     ],

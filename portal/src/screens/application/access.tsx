@@ -265,7 +265,7 @@ function TokenVerdict({ token, jwk }: { token: string; jwk?: JWK }) {
   const leeway = 30 // seconds by which a node accepts a token early
   if (typeof claims.nbf === 'number' && claims.nbf > now + leeway)
     reasons.push(`not valid before ${dateTime(claims.nbf * 1000)}`)
-  if (keys.length && !keys.some(k => !k.constraint || k.constraint === claims.iss))
+  if (keys.length && !keys.some(k => (k.constraint || k.issuer) === claims.iss))
     reasons.push(`the key belongs to another issuer than “${plain(String(claims.iss))}”`)
   return (
     <>
