@@ -8,6 +8,7 @@ import (
 	"encoding/json"
 	"errors"
 	"slices"
+	"strings"
 	"unicode/utf8"
 
 	"synod"
@@ -15,9 +16,10 @@ import (
 
 // Feed has the settings of a change feed.
 type Feed struct {
-	// Maps are the maps whose committed writes the feed reports. Private maps are decrypted:
-	// choose the endpoint's policies accordingly.
+	// Maps are the maps whose committed writes the feed reports. A private map needs Event or EveryRow.
 	Maps []string
+	// EveryRow says that each follower may read all rows of the private maps.
+	EveryRow bool
 	// Event returns the event of a transaction, which is encoded as JSON, or nil for no event.
 	// Without this function the event is a Change.
 	//
@@ -99,6 +101,11 @@ func ChangeFeed(f Feed) Handler {
 // While the feed is open, the handler runs again from time to time, to check that it still
 // calls ServeChanges for this caller.
 func ServeChanges(c *Context, f Feed) error {
+	isPrivate := func(name string) bool { return !strings.HasPrefix(name, "public:") }
+	if f.Event == nil && !f.EveryRow && slices.ContainsFunc(f.Maps, isPrivate) {
+		return synod.Errorf(500, synod.CodeInternalError,
+			"The feed has a private map, and does not say who gets which rows. Its author must give it an event function, or allow every row.")
+	}
 	c.feed = f
 	if c.asksOnly {
 		return nil

@@ -112,7 +112,7 @@ func limitedBundle() client.Action {
 			method, forwarding = "post", "always"
 		}
 		if function == "feed" {
-			openapi["x-synod-feed"] = map[string]any{"maps": []string{"rows"}}
+			openapi["x-synod-feed"] = map[string]any{"maps": []string{"rows"}, "every_row": true}
 		}
 		endpoints["/"+function] = map[string]any{method: map[string]any{
 			"js_module": "app.js", "js_function": function, "mode": mode, "forwarding_required": forwarding, "authn_policies": []string{}, "openapi": openapi,

@@ -55,6 +55,8 @@ func TestScriptsAndHandlersShareTheClock(t *testing.T) {
 func TestFeedKeepsTheRestrictions(t *testing.T) {
 	s := newScripted(t, jsapp.Config{Restrict: func(table string) (bool, bool, string) { return table != "native", true, "" }})
 	s.install(`{"x-synod-feed":{"maps":["own"]}}`, `export const run = () => ({})`)
+	s.Anybody().Get("/run").ExpectError(500, synod.CodeInternalError) // its author has not said who gets the private rows
+	s.install(`{"x-synod-feed":{"maps":["own"],"every_row":true}}`, `export const run = () => ({})`)
 	s.Anybody().Get("/run").Expect(200)
 	s.install(`{"x-synod-feed":{"maps":["own","native"]}}`, `export const run = () => ({})`)
 	s.Anybody().Get("/run").ExpectError(403, synod.CodeAuthorizationFailed)

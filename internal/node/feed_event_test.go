@@ -30,7 +30,7 @@ const eventFailed = "InternalError: The feed's event function has failed. Resume
 // deployBankFeed deploys bankEvents with an event function, or with none for "".
 func (s *service) deployBankFeed(event string, more ...client.Action) {
 	s.t.Helper()
-	feed := object{"maps": []string{"invoices"}}
+	feed := object{"maps": []string{"invoices"}, "every_row": event == ""}
 	if event != "" {
 		feed["event"] = event
 	}

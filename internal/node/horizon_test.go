@@ -53,7 +53,7 @@ func pastApp() *app.App {
 		return nil
 	})
 	a.Get("/written", app.HistoricalQuery(func(c *app.Context, s *app.State) error { return c.JSON(s.Len("rows")) })).Historical()
-	a.Get("/feed", app.ChangeFeed(app.Feed{Maps: []string{"rows"}})).Historical()
+	a.Get("/feed", app.ChangeFeed(app.Feed{Maps: []string{"rows"}, EveryRow: true})).Historical()
 	a.Get("/find", func(c *app.Context) error {
 		found, err := keys.Find(c, keyOf(c), numberOf(c, "from"), c.Node().Committed().SeqNo, 0)
 		if err != nil {

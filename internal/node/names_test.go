@@ -52,7 +52,7 @@ func openStore() *app.App {
 		c.Bytes("application/octet-stream", value)
 		return nil
 	}, app.UserCert).ReadOnly()
-	a.Get("/changes", app.ChangeFeed(app.Feed{Maps: []string{"\xff"}}), app.UserCert).Historical()
+	a.Get("/changes", app.ChangeFeed(app.Feed{Maps: []string{"\xff"}, EveryRow: true}), app.UserCert).Historical()
 	return a
 }
 

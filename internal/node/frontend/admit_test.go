@@ -346,7 +346,7 @@ func TestWaitForTheLedgerHoldsNoPlace(t *testing.T) {
 func TestEventWaitsForTheMemoryOfScripts(t *testing.T) {
 	for _, full := range []int{eventAttemptsMax - 1, eventAttemptsMax} {
 		inCrowd(t, func(t *testing.T, s *crowded) {
-			e := app.New("feed").Get("/feed", app.ChangeFeed(app.Feed{Maps: []string{"records"}}))
+			e := app.New("feed").Get("/feed", app.ChangeFeed(app.Feed{Maps: []string{"records"}, EveryRow: true}))
 			e.Script = true
 			s.primary.mounts["/app"].App.Resolve(scripted{e})
 			g := guard{x: execution{server: s.primary.Server, sess: &session{}, req: &app.Request{Method: "GET"}}}

@@ -209,7 +209,7 @@ func TestOnlyNewerEventsNeedAnotherCheck(t *testing.T) {
 func TestFeedThatCatchesUpEndsAfterADeploy(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newService(t, 1, nil)
-		deployed := app.Feed{Maps: []string{"m"}}
+		deployed := app.Feed{Maps: []string{"m"}, EveryRow: true}
 		feed, _ := s.nodes["n1"].mounts["/app"].router.match("GET", "/feed")
 		feed.Endpoint.Handler = func(c *app.Context) error {
 			c.AskOnly()

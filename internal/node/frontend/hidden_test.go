@@ -28,7 +28,7 @@ func TestPoliciesRefuseHiddenMembers(t *testing.T) {
 	a.Get("/cert", ok, app.UserCert, app.MemberCert)
 	a.Get("/all", ok, app.AllOf(app.AnyCert, app.MemberCert))
 	a.Get("/past", ok, app.MemberCert).Historical()
-	a.Get("/feed", app.ChangeFeed(app.Feed{Maps: []string{"records"}}), app.MemberCert).Historical()
+	a.Get("/feed", app.ChangeFeed(app.Feed{Maps: []string{"records"}, EveryRow: true}), app.MemberCert).Historical()
 	a.Post("/signed", ok, app.MemberCOSE(""))
 	a.Post("/active", ok, app.ActiveMemberCOSE(""))
 	s := withOperators(t, a)

@@ -14,7 +14,7 @@ import (
 // feeds is an application with a feed of two maps, and one of what it chooses.
 func feeds() *app.App {
 	a := app.New("x")
-	a.Get("/changes", app.ChangeFeed(app.Feed{Maps: []string{"public:a", "b"}})).Historical()
+	a.Get("/changes", app.ChangeFeed(app.Feed{Maps: []string{"public:a", "b"}, EveryRow: true})).Historical()
 	names := app.MapOf[string, string]("public:a")
 	a.Get("/names", app.ChangeFeed(app.Feed{Maps: []string{"public:a"}, Event: func(c *app.Context, s *app.State) (any, error) {
 		name, ok, err := names.Get(s, "name")

@@ -44,6 +44,9 @@ func (e endpoint) checkEvent(exports []string, found *faults) {
 		}
 		return
 	}
+	if isUndecided(feed) {
+		found.add(Fault{File: "app.json", Where: e.feedWhere(), Text: undecidedText, Hint: undecidedHint})
+	}
 	// An unknown key that names an export is probably meant as the event. Other unknown keys are only warnings.
 	var members map[string]any
 	_ = json.Unmarshal(feedspec.Text(e.openapi), &members) // none, if it is no feed
@@ -58,9 +61,19 @@ func (e endpoint) checkEvent(exports []string, found *faults) {
 	}
 }
 
-// feedWarnings names the feeds of checked metadata that may send more than their author means.
-func feedWarnings(metadata []byte, file string) (warnings []string) {
+const (
+	undecidedText = "has a private map, and does not say who gets which rows, so nodes refuse each follower"
+	undecidedHint = `name a function in "event" that chooses what a caller gets. If each follower may read all rows, add "every_row": true`
+)
+
+// isUndecided reports whether app.ServeChanges would refuse a feed, which may be nil.
+func isUndecided(feed *feedspec.Feed) bool {
 	isPrivate := func(name string) bool { return !strings.HasPrefix(name, "public:") }
+	return feed != nil && !feed.MakesEvents() && !feed.EveryRow && slices.ContainsFunc(feed.Maps, isPrivate)
+}
+
+// feedWarnings names the feeds of checked metadata that do not work as their author means.
+func feedWarnings(metadata []byte, file string) (warnings []string) {
 	for _, e := range parseManifest(metadata, file, new(faults)) {
 		feed := e.feed()
 		if feed == nil {
@@ -73,8 +86,8 @@ func feedWarnings(metadata []byte, file string) (warnings []string) {
 		for _, key := range unknown {
 			warn(key.Message)
 		}
-		if !feed.MakesEvents() && slices.ContainsFunc(feed.Maps, isPrivate) {
-			warn(`each follower gets every row of its private maps. To choose what a caller gets, name a function in "event"`)
+		if isUndecided(feed) { // in a bundle that is built already
+			warn(undecidedText + ": " + undecidedHint)
 		}
 	}
 	return warnings

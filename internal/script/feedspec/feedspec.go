@@ -10,14 +10,16 @@ const Extension = "x-synod-feed"
 
 // Feed is the setting of one endpoint.
 type Feed struct {
-	Maps  []string
-	Event string // the export that makes each caller's event; "" sends all writes
+	Maps     []string
+	Event    string // the export that makes each caller's event; "" sends all writes
+	EveryRow bool   // that is meant, also for private maps
 }
 
 // Written has the keys of the setting.
 type Written struct {
-	Event json.RawMessage `json:"event"`
-	Maps  []string        `json:"maps,omitempty"`
+	Event    json.RawMessage `json:"event"`
+	Maps     []string        `json:"maps,omitempty"`
+	EveryRow bool            `json:"every_row,omitempty"`
 	// EventMaps is what releases 0.4.0 to 0.6.0 have built of Maps, in a feed with an event. Deployed applications have it.
 	EventMaps []string `json:"event_maps,omitempty"`
 }
@@ -39,7 +41,7 @@ func Of(openapi json.RawMessage) (*Feed, error) {
 	if err := json.Unmarshal(text, &w); err != nil {
 		return nil, err
 	}
-	feed := &Feed{Maps: w.Maps}
+	feed := &Feed{Maps: w.Maps, EveryRow: w.EveryRow}
 	if w.Event == nil && w.EventMaps == nil {
 		return feed, nil
 	}

@@ -52,7 +52,7 @@ func (s *scriptApp) follow(c *app.Context, e *scriptEndpoint, host AppHost) erro
 	if slices.ContainsFunc(e.feed.Maps, s.forbidsReading) {
 		return synod.Errorf(403, synod.CodeAuthorizationFailed, "The feed names a map that scripts must not read.")
 	}
-	feed := app.Feed{Maps: e.feed.Maps}
+	feed := app.Feed{Maps: e.feed.Maps, EveryRow: e.feed.EveryRow}
 	if e.feed.MakesEvents() {
 		feed.Event = s.event
 	}
