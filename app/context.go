@@ -2,6 +2,7 @@ package app
 
 import (
 	"context"
+	"errors"
 	"net/url"
 	"strings"
 	"time"
@@ -173,7 +174,12 @@ func (c *Context) Ordered(id synod.TxID) {
 	}
 	if err := c.ordered(id); err != nil {
 		c.resp = Response{}
-		c.Fail(synod.Errorf(500, synod.CodeInternalError, "Failed to execute local commit handler func: %s", err))
+		reason := "the application failed"
+		meant, isMeant := errors.AsType[*synod.Error](err)
+		if isMeant { // the text of any other error may be private
+			reason = meant.Message
+		}
+		c.Fail(synod.Errorf(500, synod.CodeInternalError, "Failed to execute local commit handler func: %s", reason))
 		c.SetHeader(header, id.String())
 	}
 }

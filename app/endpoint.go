@@ -6,7 +6,7 @@ import (
 )
 
 // Handler responds to one request. If the error is or wraps a *synod.Error, the client gets that
-// error, otherwise 500 InternalError. Writes are kept only for a 2xx status, unless
+// error, otherwise 500 InternalError without the error's text. Writes are kept only for a 2xx status, unless
 // SetApplyWrites was called.
 type Handler func(*Context) error
 

@@ -7,8 +7,8 @@ import (
 )
 
 // Policy is an authentication policy. The policies of an endpoint are tried in the order of
-// their declaration, and the first accepting policy identifies the caller. An endpoint without
-// policies accepts every caller.
+// their declaration, and the first accepting policy identifies the caller. A node does not start with an
+// endpoint that has no policy: an open one says NoAuth.
 type Policy struct {
 	name    string
 	msgType string

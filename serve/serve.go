@@ -46,6 +46,11 @@ func run(a *app.App, args []string, stdout io.Writer, machine tee.Machine) int {
 	if done {
 		return code
 	}
+	err := checkPolicies(a)
+	if err != nil {
+		_, _ = fmt.Fprintln(stdout, err)
+		return exitValidation
+	}
 	var defaults []config.Defaults
 	if opts.largeFiles {
 		defaults = append(defaults, config.LargeFiles)

@@ -103,7 +103,7 @@ func (s *Service) start(a *app.App, o *setup) error {
 	s.t.Cleanup(s.host.Close)
 	s.front, err = frontend.New(frontend.Config{
 		Replica: s.replica, Store: s.store, Receipt: s.host.Receipt, Node: s.host, Logger: log, Now: s.Now,
-		NamesConflicts: true, RecordBytes: sizes.Records,
+		NamesConflicts: true, LogsErrors: true, RecordBytes: sizes.Records,
 		Mounts: []frontend.Mount{{Prefix: "/app", App: s.interruptible(a), Open: func() bool { return true }}},
 	})
 	if err != nil {

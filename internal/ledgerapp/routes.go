@@ -62,7 +62,7 @@ func New() *app.App {
 
 	for _, path := range []string{"/userDefinedEndpoints", "/userDefinedEndpoints/{part}", "/userDefinedFunctions", "/userDefinedFunctions/{id}"} {
 		for _, method := range []string{"GET", "PUT", "POST", "PATCH", "DELETE"} {
-			a.Handle(method, path, func(*app.Context) error { return noUserCode() }).NoTx().Hide()
+			a.Handle(method, path, func(*app.Context) error { return noUserCode() }, app.NoAuth).NoTx().Hide()
 		}
 	}
 	return a

@@ -9,7 +9,7 @@ func New() *app.App {
 	app.Typed(a, "GET", "/accounts/{account}", balance, app.UserCert).ReadOnly()
 	app.Typed(a, "POST", "/deposits", deposit, app.UserCert)
 	app.Typed(a, "POST", "/transfers", transfer, app.UserCert)
-	app.Typed(a, "GET", "/transfers", list).ReadOnly()
+	app.Typed(a, "GET", "/transfers", list, app.NoAuth).ReadOnly()
 	declarePast(a)
 	return a
 }

@@ -11,10 +11,10 @@ import (
 // declarePast declares the endpoints for past transfers and the feed of new ones.
 func declarePast(a *app.App) {
 	p := &payments{a.IndexBy("accounts by transfer", settled.Name(), accountsOf).Version("1")}
-	a.Get("/transfers/receipt", app.HistoricalQuery(proven)).Historical()
+	a.Get("/transfers/receipt", app.HistoricalQuery(proven), app.NoAuth).Historical()
 	app.Typed(a, "GET", "/accounts/{account}/before", before, app.UserCert).Historical()
 	app.Typed(a, "GET", "/accounts/{account}/transfers", p.list, app.UserCert).Historical()
-	a.Get("/transfers/changes", app.ChangeFeed(app.Feed{Maps: []string{count.Name()}, Event: total})).Historical()
+	a.Get("/transfers/changes", app.ChangeFeed(app.Feed{Maps: []string{count.Name()}, Event: total}), app.NoAuth).Historical()
 }
 
 // proven returns a transfer of any age with its receipt. The client sets its transaction ID

@@ -13,7 +13,7 @@ import (
 )
 
 func declareCallers(a *app.App) {
-	app.Document[app.None, string](a.Get("/log/request_query", requestQuery))
+	app.Document[app.None, string](a.Get("/log/request_query", requestQuery, app.NoAuth))
 	app.Document[app.None, string](a.Post("/log/cose_signed_content", coseContent, app.MemberCOSE("")))
 	app.Document[app.None, string](a.Post("/multi_auth", multiAuth, app.AllOf(app.UserCert, app.JWT, app.UserCOSE),
 		app.UserCert, app.MemberCert, app.AnyCert, app.JWT, app.UserCOSE, app.NoAuth))

@@ -25,9 +25,9 @@ func declareIndex(a *app.App) {
 	command := func(e *app.Endpoint) {
 		app.Document[app.None, app.None](e.NoTx().Forward(app.ForwardSometimes).Redirect(app.RedirectNone))
 	}
-	command(a.Post("/log/private/install_committed_index", ix.install))
-	command(a.Post("/log/private/uninstall_committed_index", ix.uninstall))
-	app.Document[recordQuery, message](a.Get("/log/private/committed", ix.get).ReadOnly())
+	command(a.Post("/log/private/install_committed_index", ix.install, app.NoAuth))
+	command(a.Post("/log/private/uninstall_committed_index", ix.uninstall, app.NoAuth))
+	app.Document[recordQuery, message](a.Get("/log/private/committed", ix.get, app.NoAuth).ReadOnly())
 }
 
 func (ix *committedRecords) install(c *app.Context) error {

@@ -10,8 +10,8 @@ import (
 
 // declareWays declares the other ways to write a private record.
 func declareWays(a *app.App) {
-	app.Typed(a, "POST", "/log/private/anonymous", postAnonymous)
-	app.Typed(a, "POST", "/log/private/anonymous/v2", postWithTxID)
+	app.Typed(a, "POST", "/log/private/anonymous", postAnonymous, app.NoAuth)
+	app.Typed(a, "POST", "/log/private/anonymous/v2", postWithTxID, app.NoAuth)
 	app.Typed(a, "POST", "/log/private/prefix_cert", postPrefixed, app.UserCert)
 	app.Typed(a, "POST", "/log/private/admin_only", postAsAdmin, app.UserCert)
 	app.Document[app.None, app.None](a.Post("/log/private/raw_text/{id}", postRawText, std...)).Returns(200)
@@ -31,7 +31,7 @@ type stored struct {
 	TxID    string `json:"tx_id"`
 }
 
-var errNoUserData = errors.New("didn't set user_data!")
+var errNoUserData = synod.Errorf(500, synod.CodeInternalError, "didn't set user_data!")
 
 // postWithTxID completes its response when the transaction has its ID. With fail=true this
 // step fails, but the record is still stored.

@@ -260,6 +260,9 @@ func (x *execution) handlerFailed(c *app.Context, tx *kv.Tx, err error) (*app.Re
 		return nil, err
 	}
 	err = x.server.publicError(c.Context(), err)
+	if x.mount.isApplication() {
+		err = x.server.withoutText(c, err)
+	}
 	if keep := c.ForcedWrites(); keep == nil || !*keep {
 		return x.respondUnwritten(c.Context(), respondError(c, err), tx), nil
 	}

@@ -246,8 +246,10 @@ func (g *guard) rerunHandler(ctx context.Context, now time.Time, allowed func(*a
 		err = match.Endpoint.Handler(c)
 	}
 	switch status := c.Response().Status; {
+	case errors.Is(err, kv.ErrConflict):
+		return err
 	case err != nil:
-		return g.x.server.publicError(ctx, err)
+		return g.x.server.withoutText(c, g.x.server.publicError(ctx, err))
 	case c.FeedMaps() == nil:
 		return synod.Errorf(status, synod.CodeAuthorizationFailed, "The endpoint now returns status %d.", status)
 	case !slices.Equal(c.FeedMaps(), g.caller.FeedMaps()):

@@ -65,7 +65,10 @@ func operationOf(e *app.Endpoint, path string, schemas *app.Schemas) map[string]
 		"default": map[string]any{"$ref": "#/components/responses/default"},
 	})
 	setDefault(operation, "x-ccf-forwarding", map[string]any{"$ref": "#/components/x-ccf-forwarding/" + string(e.Forwarding)})
-	if security := securityOf(e.Policies); security != nil {
+	// CCF describes no security for an open native endpoint, which in Go has to say NoAuth.
+	isOpen := !e.Script && len(e.Policies) == 1 && e.Policies[0].Name() == app.NoAuth.Name()
+	security := securityOf(e.Policies)
+	if security != nil && !isOpen {
 		setDefault(operation, "security", security)
 	}
 	return operation

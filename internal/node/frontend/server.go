@@ -69,6 +69,8 @@ type Config struct {
 	ForwardingBytes, CallBytes, RecordBytes int64
 	// NamesConflicts shows the private map of a conflict without the members' consent. It is for apptest.
 	NamesConflicts bool
+	// LogsErrors puts the text of a handler's error into the log. It is for apptest too.
+	LogsErrors bool
 	// UnknownTokenKey is auth.Cache.UnknownKey.
 	UnknownTokenKey func(iss string)
 	Logger          *slog.Logger

@@ -3,6 +3,7 @@ package frontend
 import (
 	"context"
 	"errors"
+	"fmt"
 	"io/fs"
 	"log/slog"
 	"net"
@@ -11,6 +12,7 @@ import (
 	"syscall"
 
 	"synod"
+	"synod/app"
 	"synod/internal/base/redact"
 	"synod/internal/store/hostfile"
 )
@@ -28,6 +30,20 @@ func (s *Server) publicError(ctx context.Context, err error) error {
 		return synod.Errorf(e.Status, e.Code, "This node cannot respond because of an error on its machine. See the node's log.")
 	}
 	return err
+}
+
+// withoutText replaces a handler's error unless it is meant for the caller. Its text may quote private data, so the log
+// gets only its type.
+func (s *Server) withoutText(c *app.Context, err error) error {
+	if errors.As(err, new(*synod.Error)) {
+		return err
+	}
+	what := fmt.Sprintf("%T", err)
+	if s.cfg.LogsErrors {
+		what = err.Error()
+	}
+	s.cfg.Logger.LogAttrs(c.Context(), slog.LevelError, "a handler has failed", slog.String("endpoint", c.Endpoint.Method+" "+c.Endpoint.Path), slog.String("err", what))
+	return &synod.Error{Status: 500, Code: synod.CodeInternalError, Message: "The application failed on this request.", Cause: err}
 }
 
 // machineFault is an error of this machine, with a file or an address that it names.
