@@ -39,14 +39,14 @@ For a feed, send "Accept: text/event-stream". If it breaks off, ask again with
 Last-Event-ID. With --cose, "x-synod-cose-header: LABEL=TEXT" adds a protected
 header.
 
-Every program on this machine can use your credentials through the proxy. Web
-pages cannot.`
+The proxy serves only programs of the account that runs it, and no web page.
+Only Linux names a caller's account, so other systems need --any-account.`
 
 type flags struct {
 	urls                         []string
 	files                        *command.Trust
 	listen, as, tokenFile, state string
-	cose, waits                  bool
+	cose, waits, anyAccount      bool
 	timeout                      time.Duration
 }
 
@@ -66,6 +66,7 @@ func New(env *command.Env) *cobra.Command {
 	set.StringVar(&f.listen, "listen", "127.0.0.1:8100", "loopback address to listen on")
 	set.StringVar(&f.as, "as", "", "use the client certificate NAME_cert.pem with NAME_privk.pem")
 	set.BoolVar(&f.cose, "cose", false, "also sign request bodies with the key of --as")
+	set.BoolVar(&f.anyAccount, "any-account", false, "let all accounts of this machine use your credentials")
 	set.StringVar(&f.tokenFile, "token-file", "", "file with a bearer token, read for each request")
 	set.StringVar(&f.state, "state", "", "file with the service's identity and newest root (default: in synod/proxy, below XDG_STATE_HOME or ~/.local/state)")
 	set.DurationVar(&f.timeout, "timeout", client.DefaultCallTimeout, "time limit of a request, with all its retries")
@@ -75,6 +76,8 @@ func New(env *command.Env) *cobra.Command {
 			return command.Usagef(cmd, "nothing says which service to trust: pass --policy, --service-cert or both")
 		case f.cose && f.as == "":
 			return command.Usagef(cmd, "--cose needs a key: pass --as")
+		case !f.anyAccount && !forward.KnowsAccounts:
+			return command.Usagef(cmd, "on this system, the proxy cannot tell your programs from those of other accounts. If all of them may use your credentials, pass --any-account")
 		case f.timeout <= 0:
 			return command.Usagef(cmd, "--timeout is %s, want more than 0", f.timeout)
 		}
@@ -119,6 +122,9 @@ func (f *flags) run(ctx context.Context, env *command.Env, p *command.Printer) e
 	ended := make(chan error, 1)
 	serve := sync.OnceFunc(func() {
 		server := &http.Server{Handler: h, ReadHeaderTimeout: forward.HeaderTimeout, ErrorLog: log.New(io.Discard, "", 0)}
+		if !f.anyAccount {
+			keepToOwnAccount(server)
+		}
 		go func() { ended <- forward.Serve(ctx, listener, server) }()
 	})
 	policy, err := f.files.ReadPolicy()
