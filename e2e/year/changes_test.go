@@ -59,6 +59,7 @@ func (w *world) changeUser() {
 	}
 	w.decideLast(setRoles(w.users[0], "[]")...)
 	w.users = w.users[1:]
+	w.newMembers = true
 }
 
 // newUser returns the command that proposes a further user.

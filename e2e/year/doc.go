@@ -43,7 +43,7 @@
 //     upgrade has begun.
 //   - No clock advances while a member is away, and only keepers see the deployed JavaScript.
 //   - With retention, a write that is lost during a repair of more than a minute can pass as gone.
-//   - A full disk has room again before the next event, and no restore goes back behind a change of members.
+//   - A full disk has room again before the next event, and no restore goes back behind a change of members or a removal.
 //
 // Reading order: plan_test.go (a seed becomes a list of events), year_test.go (the run, and the checks after each
 // event), events_test.go and changes_test.go (the events), members_test.go and votes_test.go (how members live),

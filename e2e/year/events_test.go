@@ -283,7 +283,7 @@ func (w *world) stopKeepers(count int) {
 func (w *world) loseDirectory() {
 	w.store.resume()
 	w.awaitUpgrade()
-	// A restore undoes the last minute's votes too. This test does not follow members who return in that way.
+	// A restore undoes the last minute's votes too. This test does not follow members and users who return in that way.
 	if w.newMembers {
 		w.awaitSchedule()
 		w.awaitClients()

@@ -69,7 +69,7 @@ type world struct {
 	episode      episode
 	oldRelease   string // the name of the last release, until its last node has gone
 	sealed       bool   // members allow a sealed resume
-	newMembers   bool   // members or their keys have changed since the last restore
+	newMembers   bool   // members or their keys have changed, or a user was removed, since the last restore
 	ballast      bool   // the ledger was made long
 }
 

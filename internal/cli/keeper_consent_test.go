@@ -44,6 +44,10 @@ func TestKeeperDropsAHostThatWasRemoved(t *testing.T) {
 	s.until("^blocked.*no host", "k1")
 	s.until("^ready", "k2")
 
+	for _, dir := range []string{"k1", "k2"} { // or they would stop at the member's return
+		s.run(0, "keeper accept --dir "+dir+" --lift member:"+string(host), "")
+	}
+
 	// A virtual node can serve any statement. An honest one takes it only from a member.
 	s.stop()
 	s.startRecovery("A", "B", 'a')

@@ -44,7 +44,7 @@ var keptEncryptionKeys = sync.OnceValue(func() (pairs [3][2]string) {
 })
 
 // openKeptService returns one whose members have no keepers yet.
-func openKeptService(t *testing.T, platform, constitution string) *keptService {
+func openKeptService(t *testing.T, platform, constitution string, changes ...func(*consortium)) *keptService {
 	t.Helper()
 	tier.Check(t)
 	t.Chdir(t.TempDir())
@@ -53,6 +53,9 @@ func openKeptService(t *testing.T, platform, constitution string) *keptService {
 		if platform == "virtual" {
 			cfg.OutputFiles.SealedLedgerSecretLocation = dir + "/sealed"
 		}
+	}
+	for _, change := range changes {
+		change(c)
 	}
 	s := &keptService{lineage: lineage{consortium: c}, platform: platform}
 	for i, pair := range keptEncryptionKeys() {

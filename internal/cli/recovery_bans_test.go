@@ -238,6 +238,7 @@ func TestMemberReadsWhatItHasMissed(t *testing.T) {
 
 	// m2 was away for all of that, and for the recovery.
 	s.decide("m1", s.propose("m0", "set_user --arg cert=@u_cert.pem"))
+	s.does("m1", "recovery lift user:"+s.idOf("u"))
 	s.stop()
 	s.recoverOn("B", "C", s.onChip(1))
 	s.does("m1", approveOnce+"--as m1")

@@ -53,63 +53,38 @@ func (s apart) wantTasks(who string, want ...string) []string {
 	return got
 }
 
-// m0 votes first, and m1 decides.
-func TestUndoneRemovalsStayInView(t *testing.T) {
-	for platform, ban := range map[string]string{
-		"virtual": "virtual_measurement --arg measurement=other",
-		"snp":     "snp_measurement --arg measurement=" + strings.Repeat("ab", 48),
-	} {
-		t.Run(platform, func(t *testing.T) {
-			s := apart{openKeptService(t, platform, constitutions.Managed())}
-			s.pass("add_" + ban)
-			if platform == "virtual" {
-				s.run(0, "trust write --out trust.json", "")
-			} else {
-				s.writeTrustFile("policy.json")
-			}
-			s.run(0, "member keygen --curve secp256r1 --name n2 --enc-key", "")
-			s.run(0, "member keygen --curve secp256r1 --name user", "")
-			s.run(0, "user add user_cert.pem --as m0 --as m1", "")
-			for _, m := range []string{"m0", "m1"} {
-				s.must(os.CopyFS("home-"+m, os.DirFS("state")))
-			}
-			s.backUp("A", "backup")
-			replace, removeUser, banAgain := "member replace "+idOfKey("m2"), "user remove "+idOfKey("user"), "proposal create --action remove_"+ban
-			s.does("m0", replace+" n2_cert.pem --as m0")
-			s.does("m1", replace+" n2_cert.pem --as m1")
-			s.decide("m1", s.propose("m0", "remove_user --arg user_id="+idOfKey("user")))
-			s.decide("m1", s.propose("m0", "remove_"+ban))
-			s.wantTasks("m0")
+// m0 votes first, and m1 decides. No approval repeats a ban among virtual nodes, so it is a task.
+func TestRestoreRemovesAReplacedKeyAgain(t *testing.T) {
+	const ban = "virtual_measurement --arg measurement=other"
+	s := apart{openKeptService(t, "virtual", constitutions.Managed())}
+	s.pass("add_" + ban)
+	s.run(0, "trust write --out trust.json", "")
+	s.run(0, "member keygen --curve secp256r1 --name n2 --enc-key", "")
+	for _, m := range []string{"m0", "m1"} {
+		s.must(os.CopyFS("home-"+m, os.DirFS("state")))
+	}
+	s.backUp("A", "backup")
+	s.does("m0", "member replace "+idOfKey("m2")+" n2_cert.pem --as m0")
+	s.does("m1", "member replace "+idOfKey("m2")+" n2_cert.pem --as m1")
+	s.decide("m1", s.propose("m0", "remove_"+ban))
+	s.wantTasks("m0")
 
-			said := s.restore("backup", "B")
-			out, _ := s.on("m0", "trust sign --as m0")
-			for _, text := range []string{said, out} {
-				if !strings.Contains(text, "is back") || strings.Contains(text, "--members") || strings.Contains(text, "confirm the list") {
-					t.Errorf("want no advice to sign the members, but a word on the old key:\n%s", text)
-				}
-			}
-			others := []string{banAgain, removeUser}
-			if platform != "virtual" { // the approval has repeated the ban
-				others = others[1:]
-			}
-			tasks := func(first string) []string { return append([]string{first}, others...) }
-			s.wantTasks("m0", tasks(replace)...)
-			s.restore("B", "C")
-			commands := s.wantTasks("m1", tasks(replace)...)
-
-			s.does("m1", commands[0])
-			s.wantTasks("m1", tasks("proposal show")...)
-			s.does("m0", s.wantTasks("m0", tasks("proposal vote")...)[0])
-			if platform == "virtual" {
-				s.does("m1", commands[1]+" --as m0")
-			}
-			s.does("m1", "user add user_cert.pem --as m1 --as m0")
-			for _, m := range []string{"m0", "m1"} {
-				if strings.Contains(s.does(m, "status --as "+m), "undone") {
-					t.Errorf("%s still has a removal, although each holds or was given up", m)
-				}
-			}
-		})
+	said := s.restore("backup", "B")
+	for _, want := range []string{`the member "` + idOfKey("m2") + `" would return`, "is removed again"} {
+		if !strings.Contains(said, want) || strings.Contains(said, "--members") {
+			t.Errorf("want %q, and no advice to sign the members:\n%s", want, said)
+		}
+	}
+	if strings.Contains(s.does("m0", "member list -o json"), idOfKey("m2")) {
+		t.Error("the replaced key is still a member")
+	}
+	task := regexp.MustCompile(`(?m)^    synod (proposal create --action remove_virtual.*) --policy trust.json$`).FindStringSubmatch(s.does("m1", "status --as m1"))
+	if task == nil {
+		t.Fatal("the undone ban is no task")
+	}
+	s.does("m1", task[1]+" --as m0")
+	if strings.Contains(s.does("m0", "status --as m0"), "undone") {
+		t.Error("the ban holds again, but is still a task")
 	}
 }
 

@@ -8,6 +8,7 @@ import (
 
 	"synod"
 	"synod/app"
+	"synod/internal/base/holders"
 	"synod/internal/ledgerapp/wire"
 )
 
@@ -82,9 +83,13 @@ func callerOf(c *app.Context) (u user, err error) {
 	if err == nil {
 		u, err = userOf(c.Tx(), id)
 	}
+	assignedRoles := len(u.Roles)
+	u.Roles = holders.Usable(c.Tx(), id, u.Roles)
 	switch {
 	case err != nil:
 		return u, err
+	case len(u.Roles) == 0 && assignedRoles > 0:
+		return u, unauthenticated("A recovery has brought the user %s back, and members are voting on its removal.", id)
 	case len(u.Roles) == 0:
 		return u, unauthenticated("%s is no user of this ledger. Ask an administrator to give this ID a role.", id)
 	case c.Caller.JWT != nil && u.Tenant != "" && !strings.EqualFold(u.Tenant, tenant):

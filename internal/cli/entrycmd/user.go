@@ -1,6 +1,7 @@
 package entrycmd
 
 import (
+	"context"
 	"crypto/x509"
 	"errors"
 	"net/http"
@@ -14,6 +15,8 @@ import (
 	"synod"
 	"synod/internal/base/hint"
 	"synod/internal/cli/command"
+	"synod/internal/consortium/recovery"
+	"synod/internal/consortium/todo"
 	"synod/internal/ledgerapp/entries"
 	"synod/internal/ledgerapp/wire"
 )
@@ -81,6 +84,7 @@ func newUserAdd(env *command.Env) *cobra.Command {
 		if err != nil {
 			return adviseOnUsers(err)
 		}
+		noteRoles(cmd.Context(), env, l, user.UserID, before, user.AssignedRoles)
 		if len(before) > 0 {
 			return p.Line(user, "%s is now %s, and was %s: committed", oneLine(user.UserID, 256), showRoles(user.AssignedRoles), showRoles(before))
 		}
@@ -112,9 +116,22 @@ func newUserRemove(env *command.Env) *cobra.Command {
 		if err != nil {
 			return adviseOnUsers(err)
 		}
+		noteRoles(cmd.Context(), env, l, user.UserID, user.AssignedRoles, nil)
 		return p.Line(user, "removed %s, who was %s: committed", oneLine(user.UserID, 256), showRoles(user.AssignedRoles))
 	}
 	return c
+}
+
+// noteRoles is for an administrator who is also a member, whose approval of a restore must know what it has removed.
+func noteRoles(ctx context.Context, env *command.Env, l *entries.Ledger, id string, before, after []string) {
+	undone, err := env.State().SeeRoles(ctx, l.Fingerprint(), id, before, after)
+	if err != nil {
+		command.Warn(env, "this change is not remembered, so a restore could undo it unnoticed: %v", err)
+	}
+	if len(undone) > 0 {
+		command.Warn(env, "you have seen the removal of %s, and your approval of a recovery would repeat it. To end that, run: synod %s",
+			recovery.List(undone), todo.LiftCommand(recovery.Names(undone)))
+	}
 }
 
 // addUserID adds --id. The result returns the ID of the user that an argument names, and its certificate or nil.

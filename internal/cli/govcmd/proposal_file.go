@@ -130,7 +130,8 @@ func checkProposal(warn io.Writer, name string, body []byte) error {
 			Name json.RawMessage `json:"name"`
 			Args json.RawMessage `json:"args"`
 		} `json:"actions"`
-		Reason json.RawMessage `json:"reason"`
+		Reason  json.RawMessage `json:"reason"`
+		Suspend json.RawMessage `json:"suspend"`
 	}
 	command.WarnOfUnknownKeys(warn, name, body, &shape) // a constitution may read further ones
 	refuse := func(err error) error {

@@ -47,7 +47,7 @@ value again, or a ban has failed, end that ban with --lift.`,
 		Example: "  synod keeper accept --dir keeper", Args: command.Args(cobra.NoArgs),
 	}
 	p, o, urls, consent := command.NewPrinter(env, c), dirFlag(env, c), urlsFlag(c), monitorcmd.NewConsent(env, c)
-	lifted := c.Flags().StringArray("lift", nil, "end the ban with this `name`, which the keeper's report has; may be repeated")
+	lifted := c.Flags().StringArray("lift", nil, "end the ban or removal with this `name`, which the keeper's report has; may be repeated")
 	c.RunE = func(cmd *cobra.Command, _ []string) error {
 		if o.Dir == "" {
 			return needsDir(cmd)

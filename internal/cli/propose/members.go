@@ -132,7 +132,7 @@ func (v *Votes) Cast(ctx context.Context, m *client.Member, id, ballot string) (
 	}
 	bans := v.conn.Env().State().Readmitted(v.client, v.favoured)
 	if len(bans) > 0 {
-		v.warn("this proposal admits what you know as banned: %s. Your vote does not end that ban for recoveries. To end it, run: synod %s",
+		v.warn("this proposal admits what you know as banned or removed: %s. Your vote does not end that for recoveries. To end it, run: synod %s",
 			recovery.List(bans), todo.LiftCommand(recovery.Names(bans)))
 	}
 	changes.BeginVisits(ctx, v.conn.Env().State(), v.client, id)

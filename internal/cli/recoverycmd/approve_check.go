@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"slices"
 	"time"
 
 	"synod"
@@ -129,6 +130,9 @@ func (a *approveCommand) checkAll(ctx context.Context) error {
 	}
 	err = a.remember(ctx, approvers)
 	if err == nil {
+		err = a.removeUsers(ctx, a.client, membersOf(a.client, a.signers), againOf(approvers))
+	}
+	if err == nil {
 		a.attempt.approvers = approvers
 	}
 	return err
@@ -200,6 +204,15 @@ func (a *approveCommand) remember(ctx context.Context, approvers []*approver) er
 		}
 	}
 	return nil
+}
+
+// againOf takes the first verdict. The members of one command share a state, and so know the same removals.
+func againOf(approvers []*approver) recovery.Again {
+	i := slices.IndexFunc(approvers, func(m *approver) bool { return m.Approval != nil })
+	if i < 0 {
+		return recovery.Again{}
+	}
+	return approvers[i].Verdict.Again
 }
 
 func (m *approver) id() synod.MemberID { return m.signer.ID() }

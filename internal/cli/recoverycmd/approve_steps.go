@@ -147,10 +147,14 @@ func (a *approveCommand) sendShare(ctx context.Context, m *approver, r *client.R
 func (a *approveCommand) afterOpening(ctx context.Context) error {
 	result := &a.attempt.result
 	if !result.Open {
-		err := a.signSuccessions(ctx)
+		again, err := a.stillReturned(ctx)
+		if err == nil {
+			err = a.signSuccessions(ctx)
+		}
 		if err != nil {
 			return err
 		}
+		a.removeAgain(ctx, a.client, membersOf(a.client, a.signers), again)
 		a.withdrawLeftovers(ctx)
 		err = a.saveIdentity(ctx)
 		if err != nil {
@@ -172,6 +176,19 @@ func (a *approveCommand) afterOpening(ctx context.Context) error {
 			a.policyFile, status.Refusal)
 	}
 	return nil
+}
+
+// stillReturned repeats the review if members would return, because others may have removed them since.
+func (a *approveCommand) stillReturned(ctx context.Context) (recovery.Again, error) {
+	if len(againOf(a.attempt.approvers).Members) == 0 {
+		return recovery.Again{}, nil
+	}
+	first := *a.attempt.approvers[0]
+	err := a.checkFor(ctx, &first)
+	if err != nil {
+		return recovery.Again{}, err
+	}
+	return recovery.Again{Members: againOf([]*approver{&first}).Members}, nil
 }
 
 func unsigned(missing []succession.Member) *candidate.Waiting {

@@ -43,6 +43,8 @@ type recoveryCheck struct {
 	found   *trusted.Identity // see findPrevious
 	wasCopy bool              // the member has passed --copy in an earlier step
 	warned  []string          // see warnOf
+
+	acting []*client.Member // in a single step, if their keys are on this machine
 }
 
 func (r *recoveryCheck) addFlags(env *command.Env, c *cobra.Command) {
@@ -139,7 +141,15 @@ func (r *recoveryCheck) verify(ctx context.Context, cmd *cobra.Command, cl *clie
 		command.Warn(r.env, virtualNode)
 	}
 	r.saveApproval(ctx, verdict, approval, members...)
-	return approval, nil
+	hasActed, err := r.removeUsersInStep(ctx, cl, verdict.Again)
+	if err != nil || !hasActed {
+		return approval, err
+	}
+	verdict, err = r.review(ctx, cl, offer, previous, members)
+	if err != nil {
+		return nil, err
+	}
+	return r.accept(cmd, verdict, false)
 }
 
 // advised gives the refusal of a single step its exit code and its hint.
@@ -159,7 +169,7 @@ func (r *recoveryCheck) advised(err error, verdict *recovery.Verdict, sameKey bo
 	case refusal.Reason == signing.ReasonCopy:
 		advice = "to approve a copy, pass --copy. If this service is to replace the original, pass --copy now, and --replace-original to synod trust sign"
 	case refusal.Reason == signing.ReasonLoss:
-		advice = "ask the operator for a longer ledger. A shorter one can bring back removed members and code. " + machineAdvice(refusal) + "To accept the loss, pass " + consentFlags(refusal)
+		advice = "ask the operator for a longer ledger. A shorter one can bring back removed members and code. " + machineAdvice(refusal) + "To accept the loss, pass " + consentFlags(refusal) + returnAdvice(refusal)
 		if r.anchor != "" && verdict.Recovery.Seen == nil {
 			advice = "the file of --anchor is for another key than --previous-identity: check that the file belongs to this service. If so, " + advice
 		}
@@ -210,7 +220,8 @@ func (r *recoveryCheck) unchecked(ctx context.Context, cmd *cobra.Command, cl *c
 	command.Warn(r.env, "the following is reported by the node, and not verified:")
 	r.showLedger(verdict)
 	r.saveApproval(ctx, verdict, approval, members...)
-	return nil
+	_, err = r.removeUsersInStep(ctx, cl, verdict.Again)
+	return err
 }
 
 // accept applies the member's consent in a single step.
@@ -261,6 +272,9 @@ func (r *recoveryCheck) beforeOpening(cmd *cobra.Command, n *command.Conn, next 
 	}
 	defer done()
 	members, err := propose.MemberIDs(cmd)
+	if err == nil && !offline {
+		r.acting, err = propose.LoadMembers(cmd, cl, propose.MemberNames(cmd))
+	}
 	if err == nil {
 		err = r.findPrevious(ctx, cl, members)
 	}
@@ -276,7 +290,9 @@ func (r *recoveryCheck) beforeOpening(cmd *cobra.Command, n *command.Conn, next 
 
 // seal returns a share encrypted for a checked recovery. It returns nil for a share that may be
 // sent as it is.
-func (r *recoveryCheck) seal(ctx context.Context, cmd *cobra.Command, n *command.Conn, cl *client.Client, member synod.MemberID, plain []byte) ([]byte, error) {
+func (r *recoveryCheck) seal(ctx context.Context, cmd *cobra.Command, n *command.Conn, cl *client.Client, signer client.Signer, plain []byte) ([]byte, error) {
+	member := signer.ID()
+	r.acting = []*client.Member{client.NewMember(cl, signer)}
 	// Anything else is not sent either: it could be a marked share in another encoding.
 	share, err := secrets.ParseShare(plain)
 	if err != nil {

@@ -12,11 +12,14 @@ import (
 func newRecoveryLift(env *command.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "lift NAME...",
-		Short: "End a ban of code, firmware or a chip on this machine",
+		Short: "End a ban or a removal on this machine",
 		Long: `Your machine remembers each ban that you have voted for or have seen, and sends
 no recovery share against it. No vote and no other flag ends such a ban, because
 a host could fake the vote. Lift a ban only if its proposal has failed, or if the
 other members have told you that they want to allow the value again.
+
+The same holds for each member, user and role of a ledger that you have seen
+removed. Until you lift that, your approval of a recovery removes it again.
 
 NAME is in the message that mentions the ban. The command contacts no node. Name
 the service with --policy or --service-cert. For a keeper, use synod keeper accept.`,

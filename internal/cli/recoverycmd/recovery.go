@@ -85,7 +85,7 @@ After the check, the file has the share encrypted for this recovery, in JSON.`,
 		if err != nil {
 			return err
 		}
-		sealed, err := check.seal(ctx, cmd, n, cl, signer.ID(), share)
+		sealed, err := check.seal(ctx, cmd, n, cl, signer, share)
 		if err == nil && sealed != nil {
 			share, err = json.Marshal(sealedShare{sealed})
 		}
@@ -144,7 +144,7 @@ Typed in a terminal, it waits for the shares of other members.`,
 		var sealed sealedShare
 		// Only a member's own file counts as encrypted already: the node chose the other bytes.
 		if *file == "" || json.Unmarshal(share, &sealed) != nil || len(sealed.Encrypted) == 0 {
-			if sealed.Encrypted, err = check.seal(ctx, cmd, n, cl, signer.ID(), share); err != nil {
+			if sealed.Encrypted, err = check.seal(ctx, cmd, n, cl, signer, share); err != nil {
 				return err
 			}
 		}

@@ -187,6 +187,9 @@ func (s *signCommand) decide(ctx context.Context, cmd *cobra.Command, m *records
 		if err == nil {
 			s.tell(out.Notices)
 			s.warnOf(out.Warnings)
+			if m.Signer != nil {
+				s.removeAgain(ctx, m.Client, []*client.Member{m.Signer}, out.Again)
+			}
 			return out, nil
 		}
 		err = s.ask(cmd, err)

@@ -125,6 +125,7 @@ func (s *successionSigner) signAll(ctx context.Context, n *command.Conn, members
 		if len(out.OldKeys) > 0 {
 			s.say("%s", signedLine(m.ID, out))
 		}
+		s.removeAgain(ctx, m.Client, []*client.Member{m.Signer}, out.Again)
 	}
 	progress := successionOf(ctx, s.env, members[0].Client)
 	if progress != nil {
@@ -217,12 +218,12 @@ func withRemedy(err error) error {
 		return hint.Add(command.Unverified(err), "pass your own policy or trust file, which must list the allowed code, with --policy")
 	case signing.ReasonLoss:
 		return hint.Add(command.Unverified(err), "this may be a fork, a ledger that was cut, or a node that is behind. "+
-			machineAdvice(refusal)+"Only if the members have agreed to give that history up, as for a restored backup, pass "+consentFlags(refusal))
+			machineAdvice(refusal)+"Only if the members have agreed to give that history up, as for a restored backup, pass "+consentFlags(refusal)+returnAdvice(refusal))
 	case signing.ReasonNoProof:
 		return hint.Add(command.Unverified(err), "have the operator add the earlier ledger files, and repeat the command. If they are gone, pass "+
 			consentFlags(refusal)+", and give clients a new trust file")
 	case signing.ReasonChanged:
-		return hint.Add(command.Unverified(err), consentAdvice(refusal))
+		return hint.Add(command.Unverified(err), consentAdvice(refusal)+returnAdvice(refusal))
 	case signing.ReasonBanned:
 		return hint.Add(command.Unverified(err), "send this node no share, and have the operator recover on an allowed machine. No flag accepts a ban. "+liftAdvice(refusal))
 	case signing.ReasonReadmits:

@@ -2,6 +2,7 @@ package statuscmd
 
 import (
 	"context"
+	"errors"
 	"slices"
 
 	"synod/client"
@@ -11,15 +12,17 @@ import (
 )
 
 // readUndone comes after the news, which may have a vote that adds something again.
-func (s *survey) readUndone(ctx context.Context) (err error) {
+func (s *survey) readUndone(ctx context.Context) error {
 	if s.report.State != string(tables.ServiceOpen) {
 		return nil
 	}
-	s.known.Undone, err = s.env.State().Undone(ctx, s.client)
+	returned, unread := s.env.State().Returned(s.client)
+	undone, err := s.env.State().Undone(ctx, s.client)
+	s.known.Undone = append(returned, undone...)
 	for _, r := range s.known.Undone {
 		s.warn("%s", r)
 	}
-	return err
+	return errors.Join(unread, err)
 }
 
 // readBans finds the member's bans that have failed, or that the service has undone. A recovery would wait for them.

@@ -14,7 +14,7 @@ import (
 	"synod/internal/crypto/attest"
 )
 
-// Ban takes one thing out of any join policy.
+// Ban takes one thing out of any join policy, or is a removal; see removals.go.
 type Ban struct {
 	// Kind is one of the constants below, or a key of codeIn.
 	Kind  string `json:"kind"`
@@ -51,16 +51,18 @@ func codeIn(p *attest.Policy) map[string][]string {
 
 func (b Ban) isLifted() bool { return b.Turn%2 == 1 }
 
-func (b Ban) isSame(other Ban) bool {
-	return b.Kind == other.Kind && b.Value == other.Value && b.Limit == other.Limit
-}
+func (b Ban) subject() Ban { return Ban{Kind: b.Kind, Value: b.Value, Limit: b.Limit} }
+
+func (b Ban) isSame(other Ban) bool { return b.subject() == other.subject() }
 
 // Name is what a member passes to lift the ban.
 func (b Ban) Name() string {
 	switch b.Kind {
 	case banOtherChips:
 		return "other-chips"
-	case banEvaluation, banGrace, banUnread, banRecovery:
+	case banRole:
+		return b.Kind + ":" + b.Limit + ":" + b.Value
+	case banEvaluation, banGrace, banUnread, banRecovery, banMember, banUser:
 		return b.Kind + ":" + b.Value
 	case banEndorsement, banFirmware, banFlag:
 		return strings.TrimSuffix(strings.ReplaceAll(b.Value, " ", ":")+":"+b.Limit, ":")
@@ -87,6 +89,10 @@ func (b Ban) String() string {
 		return fmt.Sprintf("outdated firmware on Intel TDX with the TCB date %.10q", b.Value)
 	case banUnread:
 		return "the code that proposal " + words.ShortID(b.Value) + " withdraws"
+	case banMember, banUser:
+		return fmt.Sprintf("the %s %.64q", b.Kind, b.Value)
+	case banRole:
+		return fmt.Sprintf("the role %.300q of the ledger's user %.256q", b.Limit, b.Value)
 	case banRecovery:
 		return "the node of the recovery " + words.ShortID(b.Value)
 	}

@@ -1,6 +1,7 @@
 package recovery
 
 import (
+	"cmp"
 	"fmt"
 	"regexp"
 	"slices"
@@ -30,6 +31,8 @@ type Baseline struct {
 	// Shown is the join policy that the service has shown last, or nil. What the next one lacks is banned.
 	Shown       *attest.Policy `json:"shown,omitempty"`
 	ShownDigest string         `json:"shown_digest,omitempty"`
+	// Access is what the service has shown last, or nil. Virtual nodes have only this, the removals in Bans, and Keys.
+	Access *Access `json:"access,omitempty"`
 }
 
 func (b *Baseline) hasRules() bool { return b.Rules != founding.Digests{} }
@@ -123,12 +126,13 @@ func (b *Baseline) ban(bans []Ban, proposal string) {
 	}
 }
 
-// InForce returns the bans that the member has not lifted.
+// InForce returns the bans of machines and code that the member has not lifted.
 func (b *Baseline) InForce() []Ban {
 	var bans []Ban
 	liftedChips := ""
 	for _, ban := range b.Bans {
 		switch {
+		case ban.isRemoval():
 		case !ban.isLifted():
 			bans = append(bans, ban)
 		case ban.Kind == banChip:
@@ -170,7 +174,7 @@ func Lift(name string, all ...*Baseline) error {
 	case chipID.MatchString(name) && slices.ContainsFunc(known.InForce(), isOfOtherChips):
 		named = []Ban{{Kind: banChip, Value: strings.ToLower(name)}}
 	default:
-		return fmt.Errorf("this machine knows no ban with the name %.200q. Its bans of this service are %q", name, Names(known.InForce()))
+		return fmt.Errorf("this machine knows no ban with the name %.400q. Its bans of this service are %q", name, Names(slices.Concat(known.InForce(), known.Removals())))
 	}
 	for i, ban := range named {
 		if !ban.isLifted() {
@@ -197,10 +201,15 @@ func (b *Baseline) AddBans(other Baseline) {
 
 func (b *Baseline) merge(bans []Ban) {
 	b.Bans = slices.Clone(b.Bans)
+	index := map[Ban]int{} // years of removals make a long list
+	for i, ban := range b.Bans {
+		index[ban.subject()] = i
+	}
 	for _, ban := range bans {
-		i := slices.IndexFunc(b.Bans, ban.isSame)
+		i, isKnown := index[ban.subject()]
 		switch {
-		case i < 0:
+		case !isKnown:
+			index[ban.subject()] = len(b.Bans)
 			b.Bans = append(b.Bans, ban)
 		case ban.Turn > b.Bans[i].Turn:
 			b.Bans[i] = ban
@@ -210,12 +219,17 @@ func (b *Baseline) merge(bans []Ban) {
 
 // Inherit takes from the baseline of an earlier key. The first call must be for the newest of these.
 func (b *Baseline) Inherit(key string, earlier Baseline) {
+	if b.Access == nil && earlier.Access != nil {
+		b.Access = earlier.Access
+		b.merge(slices.DeleteFunc(slices.Clone(earlier.Bans), func(ban Ban) bool { return !ban.isRemoval() })) // with their lifts
+	}
 	if b.IsKnown() || !earlier.IsKnown() {
 		b.AddBans(earlier)
 		return
 	}
 	own := *b
 	*b = earlier
+	b.Access = own.Access
 	b.Keys = appendNew(slices.Clip(earlier.Keys), key)
 	b.Voted = slices.Concat(earlier.Voted, own.Voted)
 	b.merge(own.Bans)
@@ -225,6 +239,7 @@ func (b *Baseline) Inherit(key string, earlier Baseline) {
 func (b *Baseline) Approve(approved Baseline) {
 	own := *b
 	*b = approved
+	b.Access = cmp.Or(own.Access, approved.Access)
 	if approved.Shown == nil && own.Rules == approved.Rules { // an earlier step has read the join policy, which an open service does not offer
 		b.Shown, b.ShownDigest = own.Shown, own.ShownDigest
 	}

@@ -45,6 +45,7 @@ var answers = map[Kind]answer{
 	JoinPolicy:   readsVerdict,
 	OwnVote:      readsVerdict,
 	UnseenResult: readsVerdict,
+	Returns:      readsVerdict,
 	NoState:      readsVerdict,
 	NoStatement:  readsVerdict,
 	Snapshot:     readsVerdict,
@@ -132,10 +133,11 @@ type Approval struct {
 	recovery *founding.Checked
 	// Accepted is to be added to Known.Accepted in the member's later steps.
 	Accepted []string
-	// Baseline is that of the new key. It is nil for virtual nodes.
+	// Baseline is that of the new key. It is nil for virtual nodes without removals.
 	Baseline *Baseline
 
-	isOpen bool
+	isOpen        bool
+	isUnsuspended bool
 }
 
 // Accept returns a *Finding for a refusal, and a *DoubtError if the consent is not enough.
@@ -154,7 +156,7 @@ func (v *Verdict) Accept(c Consent) (*Approval, error) {
 	if v.Readmits != nil {
 		return nil, v.Readmits
 	}
-	approval := &Approval{recovery: v.Recovery, Baseline: v.approved, isOpen: v.isOpen}
+	approval := &Approval{recovery: v.Recovery, Baseline: v.approved, isOpen: v.isOpen, isUnsuspended: len(v.Again.Users) > 0}
 	if c.hasRead(v) {
 		approval.Accepted = v.Settles
 	}
@@ -171,6 +173,9 @@ func (a *Approval) Previous() string { return a.recovery.Previous.ServiceKey }
 func (a *Approval) Seal(member synod.MemberID, share secrets.Share) ([]byte, error) {
 	if a.isOpen && a.recovery.Hardware { // the review has then not read the join policy
 		return nil, errors.New("the node says that the service is open, so it needs no share")
+	}
+	if a.isUnsuspended {
+		return nil, ErrNotSuspended
 	}
 	return a.recovery.Seal(member, share)
 }

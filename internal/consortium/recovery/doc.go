@@ -9,9 +9,9 @@
 //   - Review does no I/O, and does not know who calls it. Callers differ only in their Consent.
 //   - All of an Offer is the host's choice. Nothing in Known or in a Consent may come from the host.
 //   - The word of a recovering node can add a doubt or a refusal, and never answers one.
-//   - Only Lift ends a ban.
+//   - Only Lift ends a ban or a removal.
 //   - Only Verdict.Accept makes an Approval, and only that encrypts a share for a founding statement.
 //
 // Reading order: baseline.go, ban.go, policy.go, seen.go, offer.go, verdict.go, consent.go, review.go, machine.go, history.go,
-// changes.go, notice.go, vote.go, next.go.
+// changes.go, removals.go, notice.go, vote.go, next.go.
 package recovery

@@ -10,6 +10,7 @@ import (
 // later state. A baseline that has rules keeps them, with its machines.
 func (b *Baseline) Add(other Baseline, isLater bool) {
 	b.AddBans(other)
+	b.Access = cmp.Or(b.Access, other.Access)
 	switch {
 	case other.Shown == nil:
 	case isLater || !b.IsKnown():

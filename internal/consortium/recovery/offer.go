@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"synod"
+	"synod/internal/base/holders"
 	"synod/internal/consortium/delegation"
 	"synod/internal/crypto/attest"
 	"synod/internal/crypto/cose"
@@ -24,6 +25,8 @@ type Offer struct {
 	Proposals map[string]tables.ProposalState
 	// JoinPolicy is that of a service which is not open yet, or nil.
 	JoinPolicy *attest.Policy
+	// Holders is nil if the node does not list them, or the member knows no removal.
+	Holders *holders.List
 	// IsOpen says that the service shows an anchor.
 	IsOpen bool
 

@@ -36,6 +36,7 @@ func Review(offer *Offer, known Known, options evidence.Options) *Verdict {
 	}
 	r.Recovery = new(*r.steps[0].Checked)
 	r.compareHistory()
+	r.compareRemovals()
 	r.Refusal = r.checkNodes()
 	if r.Refusal == nil {
 		r.Recovery.Hardware = r.steps[0].row.Evidence.OnHardware()
@@ -60,13 +61,16 @@ func Unreviewed(offer *Offer) *Verdict {
 
 // nextBaseline returns the value of Approval.Baseline. doubtJoinPolicy has named what it adds to Allowed.
 func (r *review) nextBaseline() *Baseline {
-	if !r.Recovery.Hardware {
+	if !r.Recovery.Hardware && len(r.baseline.Removals()) == 0 {
 		return nil
 	}
 	next := r.baseline
 	next.Keys = slices.Clone(next.Keys)
 	for _, step := range slices.Backward(r.steps) {
 		next.Keys = appendNew(next.Keys, step.Previous.ServiceKey)
+	}
+	if !r.Recovery.Hardware {
+		return &next
 	}
 	if r.Lost > 0 {
 		next.Rewind()

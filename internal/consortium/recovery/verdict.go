@@ -35,6 +35,7 @@ const (
 	UndecidedBan Kind = "undecided_ban" // the member has voted for a ban that no Ban expresses
 	OwnVote      Kind = "vote"          // a Vote has not passed in this ledger
 	UnseenResult Kind = "unseen_result" // the digests do not tell whether it has
+	Returns      Kind = "returns"       // a member, a user or a role is back, whose removal the member has seen
 	Copy         Kind = "copy"          // see CopyMark
 	SilentKeeper Kind = "silent_keeper" // the member's keeper has not said what it has signed
 	NoState      Kind = "no_state"      // there is no anchor to compare with
@@ -51,7 +52,7 @@ type Finding struct {
 	Details string `json:"details,omitempty"`
 	// Lost is the number of transactions that a Loss or a Fork costs, besides those that the member has not seen.
 	Lost uint64 `json:"lost,omitempty"`
-	// Bans has the names of those that a member would have to lift to end a refusal.
+	// Bans has the names of those that a member would have to lift to end a refusal, or a doubt of the kind Returns.
 	Bans []string `json:"bans,omitempty"`
 }
 
@@ -113,6 +114,8 @@ type Verdict struct {
 	// Readmits is a refusal that ends once the recovering service has passed the actions in Repeat. It may be nil.
 	Readmits *Finding          `json:"readmits,omitempty"`
 	Repeat   []majority.Action `json:"-"`
+	// Again is for a member who has accepted the doubts of the kind Returns.
+	Again Again `json:"again,omitzero"`
 	// Changed has the groups of tables that differ from those that the member knows.
 	Changed []TableGroup `json:"changed,omitempty"`
 	// SeenAt is when the member saw the lost service last, if its state says so.

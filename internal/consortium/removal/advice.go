@@ -1,7 +1,6 @@
 package removal
 
 import (
-	"cmp"
 	"encoding/json"
 	"fmt"
 	"maps"
@@ -14,22 +13,16 @@ import (
 
 // String says that the removal is undone.
 func (r Removal) String() string {
-	what, key := kinds[r.Action.Name].what, subjectOf(r.Action).key
-	if r.Successor != nil {
-		what = "the replacement of the key of member"
+	if r.Who != "" {
+		return "You have seen the removal of " + r.Who + ", which is back"
 	}
-	if r.Member() != "" || r.Action.Name == removeUser {
-		key = words.ShortID(key)
-	}
-	return strings.TrimSpace(fmt.Sprintf("A recovery has undone %s %.100s", what, key))
+	return strings.TrimSpace(fmt.Sprintf("A recovery has undone %s %.100s", kinds[r.Action.Name].what, subjectOf(r.Action).key))
 }
 
 // Command returns the arguments of synod that propose the removal again, and vote for it.
 func (r Removal) Command() string {
 	id := hint.Quote(subjectOf(r.Action).key)
 	switch {
-	case r.Successor != nil:
-		return "member replace " + id + " " + hint.Quote(cmp.Or(r.Successor.File, "NEW_CERTIFICATE"))
 	case r.Action.Name == removeMember:
 		return "member remove " + id
 	case r.Action.Name == removeUser:
@@ -51,7 +44,7 @@ func (r Removal) Command() string {
 func (l List) InsteadOfSigning() string {
 	for _, r := range l {
 		if r.Member() != "" {
-			return fmt.Sprintf("the removed or replaced key of member %s is back. Sign no list of members until it is gone again: see synod status", words.ShortID(r.Member()))
+			return fmt.Sprintf("the removed or replaced key of member %s is back. Sign no list of members until it is gone again, or you have lifted its removal: see synod status", words.ShortID(r.Member()))
 		}
 	}
 	return ""

@@ -7,7 +7,6 @@ import (
 
 	"synod/internal/consortium/majority"
 	"synod/internal/crypto/attest/snp"
-	"synod/internal/crypto/identity"
 	"synod/internal/store/tables"
 )
 
@@ -34,8 +33,8 @@ type kind struct {
 }
 
 var kinds = map[string]kind{
-	removeMember:              {"the removal of member", tables.MemberCerts, "member_id", "set_member", nil},
-	removeUser:                {"the removal of user", tables.UserCerts, "user_id", "set_user", nil},
+	removeMember:              {"", tables.MemberCerts, "member_id", "", nil},
+	removeUser:                {"", tables.UserCerts, "user_id", "", nil},
 	"remove_jwt_issuer":       {"the removal of the token issuer", tables.JWTIssuers, "issuer", "set_jwt_issuer", nil},
 	"set_ledger_token_issuer": {"the removal of the ledger's token issuer", ledgerIssuers, "issuer", "", nil},
 	"remove_ca_cert_bundle":   {"the removal of the CA bundle", tables.CACertBundles, "name", "set_ca_cert_bundle", nil},
@@ -88,8 +87,6 @@ func subjectOf(a majority.Action) subject {
 	}
 	s := subject{table: k.table}
 	switch {
-	case a.Name == "set_member", a.Name == "set_user":
-		s.key = idOf(text(a, "cert"))
 	case k.table == tables.SNPUVMEndorsements:
 		s.key, s.feed = text(a, k.key), text(a, "feed")
 	case (k.key == "measurement" || k.key == "host_data") && k.table != tables.VirtualMeasurements:
@@ -150,14 +147,6 @@ func demandsFirmware(a majority.Action, rows table) bool {
 		}
 	}
 	return true
-}
-
-func idOf(certificate string) string {
-	cert, err := identity.ParseCertPEM([]byte(certificate))
-	if err != nil {
-		return ""
-	}
-	return string(identity.MemberIDOf(cert.Raw))
 }
 
 func text(a majority.Action, name string) string {

@@ -47,6 +47,8 @@ type Output struct {
 	Warnings []recovery.Finding `json:"warnings,omitempty"`
 	// Notices has those of the recovery's verdict.
 	Notices []recovery.Finding `json:"notices,omitempty"`
+	// Again is that of the same verdict.
+	Again recovery.Again `json:"again,omitzero"`
 	// Change is what a vote or a confirmation does to the members.
 	Change *Change `json:"change,omitempty"`
 	// Firmware has what a vote allows, and UnsignedFirmware says why that may not be all.

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"synod"
+	"synod/internal/base/holders"
 	"synod/internal/consortium/recovery"
 	"synod/internal/store/founding"
 	"synod/internal/trust/evidence"
@@ -32,7 +33,8 @@ type Facts struct {
 }
 
 // Judge builds the input of the review, and is its only caller. So a command, a keeper, a browser and the operator member
-// cannot differ in what they compare. node serves the rows of changed tables, and may be nil without State.Rows.
+// cannot differ in what they compare. node serves who has access, and the rows of changed tables. It may be nil
+// for a caller without State.Rows who approves nothing, or knows no removals.
 func Judge(node *evidence.Gatherer, offer *recovery.Offer, f Facts) (*recovery.Verdict, error) {
 	known := f.Known
 	known.Floors = slices.Clone(known.Floors)
@@ -51,6 +53,14 @@ func Judge(node *evidence.Gatherer, offer *recovery.Offer, f Facts) (*recovery.V
 	known.Accepted = slices.Concat(known.Accepted, acceptedByAll(known.Seen[offer.Key], known.Members))
 	if cmp.Or(known.Seen[known.Key], &recovery.Seen{}).Anchor == nil { // following signatures takes time
 		known.Earlier = earlierKeys(known.Key, f.Records, file, offer.Messages)
+	}
+	if node != nil && known.HasRemovals() {
+		var answer founding.Answer
+		err = getJSON(node, "/node/founding?rows="+holders.Group, &answer)
+		offer.Holders = answer.Holders
+	}
+	if err != nil {
+		return nil, err
 	}
 	verdict := recovery.Review(offer, known, f.Options)
 	return verdict, f.nameDifferences(node, verdict)

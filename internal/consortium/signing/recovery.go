@@ -207,6 +207,9 @@ func RefusalOf(err error) *Error {
 		return refusal
 	}
 	refusal.Lost, refusal.Changes = doubts.Needs.Loss, doubts.Needs.Verdict
+	for _, d := range doubts.Doubts {
+		refusal.Bans = append(refusal.Bans, d.Bans...)
+	}
 	refusal.SilentKeeper = slices.ContainsFunc(doubts.Doubts, func(d recovery.Finding) bool { return d.Kind == recovery.SilentKeeper })
 	refusal.Machine = slices.ContainsFunc(doubts.Doubts, func(d recovery.Finding) bool { return d.Kind == recovery.Machine || d.Kind == recovery.UndecidedBan })
 	switch {

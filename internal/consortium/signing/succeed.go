@@ -122,6 +122,7 @@ func (d *decision) succeed(named []string, offer *recovery.Offer, want Recovery)
 			return err
 		}
 		d.out.Notices = reviewed.Verdict.Notices
+		d.out.Again = reviewed.Verdict.Again
 	}
 	err = d.refuseLoss(lost, want)
 	if err != nil {

@@ -6,7 +6,6 @@ import (
 
 	"synod"
 	"synod/internal/base/words"
-	"synod/internal/consortium/removal"
 	"synod/internal/store/tables"
 )
 
@@ -27,7 +26,7 @@ type Remedy struct {
 func (in *Input) withRepairs(tasks []Task) []Task {
 	for _, r := range in.Undone {
 		t := Task{Kind: KindRemoval, Members: in.voters(), Text: r.String() + ". Propose it again", Command: r.Command(), Covers: []string{r.String()}}
-		p := in.openProposal(func(body []byte) bool { return slices.ContainsFunc(removal.Of(body), r.IsAbout) })
+		p := in.openProposal(r.IsRepeatedBy)
 		if p != nil {
 			explainVote(tasks, p.ID, r.String(), r.String()+". ")
 			t.Members = slices.DeleteFunc(t.Members, p.Votes.WaitsFor)
@@ -35,6 +34,10 @@ func (in *Input) withRepairs(tasks []Task) []Task {
 			t.Command = ShowProposal + words.ShortID(p.ID)
 		}
 		tasks = append(tasks, t)
+		if p == nil && len(r.Lift) > 0 {
+			text := "Only if members want " + r.Who + " back, end the removal on this machine. Until then, each recovery asks you"
+			tasks = append(tasks, Task{Kind: KindRemedy, Members: in.voters(), Text: text, Command: LiftCommand(r.Lift)})
+		}
 	}
 	for _, r := range in.Remedies {
 		p := in.openProposal(r.isProposedBy)

@@ -1,7 +1,6 @@
 package todo
 
 import (
-	"fmt"
 	"strings"
 	"testing"
 
@@ -60,17 +59,5 @@ func TestUndoneRemovalsAreTasks(t *testing.T) {
 		if strings.Join(got, "; ") != test.want {
 			t.Errorf("%s: got %q, want %q", name, got, test.want)
 		}
-	}
-}
-
-func TestTheRecordShowsAReplacement(t *testing.T) {
-	from, to := members("xy"), members("z")
-	from[0].Comment, from[1].Comment, to[0].Comment = "ann, member 1", "bob, member 2", "ann, member 3"
-	var got []string
-	for _, r := range removal.List(nil).WithChange(from, to, removal.Point{}) {
-		got = append(got, r.Command())
-	}
-	if fmt.Sprint(got) != "[member replace 1 NEW_CERTIFICATE member remove 2]" {
-		t.Errorf("got %q", got)
 	}
 }

@@ -32,7 +32,7 @@ func TestVoteFromBeforeAMissedRecoveryIsNoDoubt(t *testing.T) {
 		status{[]int{0}},
 		restart{whole, allowed},
 		approve{Members: []int{2, 0}, Rounds: 3, Intent: continuation, Habit: true},
-		decide{Motion: forUser, Voters: []int{0, 1, 2}},
+		decide{Motion: ofGuest, Voters: []int{0, 1, 2}},
 		status{[]int{0}},
 		restart{whole, allowed},
 		approve{Members: []int{1, 0}, Rounds: 3, Intent: continuation, Habit: true},

@@ -155,11 +155,13 @@ func (m decide) effect(n *network, f facts) (facts, []client.Action) {
 		f.admitted = bannable
 		return f, []client.Action{n.admission(faulty, true), n.admission(oldFirmware, true)}
 	case forUser:
-		f.hasUser = true
-		return f, []client.Action{{Name: "set_user", Args: object{"cert": n.visitors[0].cert}}}
+		if !f.lostUser { // members would have to lift the removal
+			f.hasUser = true
+			return f, []client.Action{{Name: "set_user", Args: object{"cert": n.visitors[0].cert}}}
+		}
 	case ofUser:
 		if f.hasUser {
-			f.hasUser = false
+			f.hasUser, f.lostUser = false, true
 			return f, []client.Action{{Name: "remove_user", Args: object{"user_id": n.visitors[0].signer.ID()}}}
 		}
 	case ofGuest:

@@ -94,6 +94,7 @@ type facts struct {
 	operatorShare bool      // only the operator has a share
 	guestReads    bool
 	hasUser       bool
+	lostUser      bool
 	changed       synod.SeqNo // the last decision of members
 	forged        bool
 	copy          bool          // a member has said so, of this service or of an earlier one

@@ -215,7 +215,7 @@ func (w *writer) event(proposal string, e Event) error {
 
 // unlisted are tables whose changes say nothing to people, or which the events have.
 var unlisted = []string{
-	tables.Proposals, tables.ProposalsInfo, tables.COSEHistory, tables.COSERecentProposals, tables.GovHistory,
+	tables.Proposals, tables.ProposalsInfo, tables.COSEHistory, tables.COSERecentProposals, tables.GovHistory, tables.Suspensions,
 	tables.ModulesBytecode, tables.ModulesVersion, tables.InterpreterFlush,
 }
 

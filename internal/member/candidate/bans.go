@@ -6,6 +6,7 @@ import (
 	"reflect"
 	"slices"
 
+	"synod"
 	"synod/client"
 	"synod/internal/consortium/majority"
 )
@@ -37,43 +38,58 @@ func RepeatBans(ctx context.Context, cl *client.Client, member *client.Member, w
 
 // voteForParts votes for each open proposal whose actions are all in body. It returns the ID of one that has them all, or "".
 func voteForParts(ctx context.Context, cl *client.Client, member *client.Member, body []byte) (whole string, err error) {
+	own := actionsIn(body)
+	err = eachPart(ctx, cl, own, func(p client.Proposal, proposed []any) (bool, error) {
+		accepted, err := voteOnce(ctx, cl, member, p.ID)
+		if err != nil || accepted || reflect.DeepEqual(proposed, own) {
+			whole = p.ID
+		}
+		return !accepted, err // an accepted one has changed what is missing
+	})
+	return whole, err
+}
+
+// eachPart visits each open proposal whose actions are all among some, until visit returns false or an error.
+func eachPart(ctx context.Context, cl *client.Client, own []any, visit func(p client.Proposal, proposed []any) (bool, error)) error {
 	proposals, err := cl.Proposals(ctx)
 	if err != nil {
-		return "", err
-	}
-	own := actionsIn(body)
-	isOther := func(a any) bool {
-		return !slices.ContainsFunc(own, func(b any) bool { return reflect.DeepEqual(a, b) })
+		return err
 	}
 	for _, p := range proposals {
 		if p.State != client.ProposalOpen {
 			continue
 		}
 		text, err := cl.ProposalActions(ctx, p.ID)
+		if hasCode(err, synod.CodeProposalNotFound) {
+			continue // it has ended since it was listed
+		}
 		if err != nil {
-			return "", err
+			return err
 		}
 		proposed := actionsIn(text)
-		if len(proposed) == 0 || slices.ContainsFunc(proposed, isOther) {
+		if len(proposed) == 0 || slices.ContainsFunc(proposed, func(a any) bool { return !hasAction(own, a) }) {
 			continue
 		}
-		accepted, err := voteOnce(ctx, cl, member, p.ID)
-		if err != nil || accepted { // an accepted one has changed what is missing
-			return p.ID, err
-		}
-		if reflect.DeepEqual(proposed, own) {
-			whole = p.ID
+		more, err := visit(p, proposed)
+		if err != nil || !more {
+			return err
 		}
 	}
-	return whole, nil
+	return nil
 }
 
-// actionsIn reads a proposal as a constitution does. It returns none for a text that has anything but actions.
+func hasAction(actions []any, a any) bool {
+	return slices.ContainsFunc(actions, func(b any) bool { return reflect.DeepEqual(a, b) })
+}
+
+// actionsIn reads a proposal as a constitution does. It returns none for a text with a field that this package never writes.
 func actionsIn(text []byte) []any {
-	var fields map[string][]any
+	var fields map[string]any
 	err := json.Unmarshal(text, &fields)
+	delete(fields, suspendField)
 	if err != nil || len(fields) != 1 {
 		return nil
 	}
-	return fields["actions"]
+	actions, _ := fields["actions"].([]any)
+	return actions
 }

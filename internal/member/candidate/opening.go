@@ -166,7 +166,7 @@ func failureOf(p *client.Proposal) error {
 	case p.State == client.ProposalOpen || p.State == client.ProposalAccepted:
 		return nil
 	case p.Failure != nil:
-		return fmt.Errorf("the proposal %.64q to open the service has failed: %.500q", p.ID, p.Failure.Reason)
+		return fmt.Errorf("the proposal %.64q has failed: %.500q", p.ID, p.Failure.Reason)
 	}
-	return fmt.Errorf("the proposal %.64q to open the service has the state %.20q", p.ID, p.State)
+	return fmt.Errorf("the proposal %.64q has the state %.20q", p.ID, p.State)
 }

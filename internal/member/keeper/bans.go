@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 
 	"synod/client"
 	"synod/internal/consortium/delegation"
@@ -50,6 +51,36 @@ func (k *Keeper) settleVotes(ctx context.Context, cl *client.Client) {
 	_ = k.options.ownState().Follow(ctx, cl, nil) //nolint:errcheck // after a failure, the votes just stay
 }
 
+// checkRemovals refuses now if somebody is back who would stop the keeper in the next recovery.
+func (k *Keeper) checkRemovals(ctx context.Context, cl *client.Client, state *monitor.State) error {
+	anchor := &state.Baseline.Anchor
+	err := k.options.ownState().SeeAccess(ctx, cl, anchor)
+	if err != nil {
+		return errors.Join(errRecords, err)
+	}
+	b, err := k.baseline(anchor.ServiceKey)
+	returned := b.Returned()
+	if len(returned) == 0 {
+		return err
+	}
+	return refuse(delegation.RemedyAccept, "a removed member, user or role is back. If members want that, add --lift %s",
+		strings.Join(recovery.Names(returned[0].Removals), " --lift "))
+}
+
+// baseline returns the keeper's own, with the bans and removals of its member.
+func (k *Keeper) baseline(key string) (recovery.Baseline, error) {
+	b, err := k.options.ownState().Baseline(key)
+	for _, dir := range k.stateDirs() {
+		other, failure := dir.Baseline(key)
+		err = errors.Join(err, failure)
+		b.AddBans(other)
+	}
+	if err != nil {
+		return b, errors.Join(errRecords, err)
+	}
+	return b, nil
+}
+
 func (k *Keeper) isOnHardware(state *monitor.State) bool {
 	return k.settings.Hardware || state.Baseline.Anchor.Hardware
 }
@@ -58,12 +89,13 @@ func (k *Keeper) isOnHardware(state *monitor.State) bool {
 func (k *Keeper) lastPoll(state *monitor.State) (*recovery.Seen, error) {
 	anchor := &state.Baseline.Anchor
 	lost := &recovery.Seen{Anchor: anchor}
-	if !k.isOnHardware(state) {
-		return lost, nil
-	}
-	b, err := k.options.ownState().Baseline(anchor.ServiceKey)
+	b, err := k.baseline(anchor.ServiceKey)
 	if err != nil {
-		return nil, errors.Join(errRecords, err)
+		return nil, err
+	}
+	if !k.isOnHardware(state) {
+		lost.Baseline = recovery.Baseline{Bans: b.Bans, Access: b.Access}
+		return lost, nil
 	}
 	b.Accept(anchor.Tables, state.Baseline.JoinPolicy)
 	supported, err := state.Baseline.Votes.Supported(k.options.Dir)
@@ -85,7 +117,6 @@ func (k *Keeper) lastPoll(state *monitor.State) (*recovery.Seen, error) {
 		}
 		// A proposal that the last poll lacks may be decided, but the host may also have delayed it until after that poll.
 		votes = append(votes, seen.Votes...)
-		b.AddBans(seen.Baseline)
 	}
 	for _, vote := range votes {
 		lost.Votes = append(lost.Votes, vote.WithoutKnownActions()) // any other open vote would call a person after each outage

@@ -48,7 +48,7 @@ func (k *Keeper) check(ctx context.Context, n *node, state *monitor.State) (appr
 	for _, a := range seen {
 		facts.Floors = append(facts.Floors, recovery.Floor{Anchor: a})
 	}
-	verdict, err := signing.Judge(nil, n.offer, facts)
+	verdict, err := records.Judge(ctx, n.client, n.offer, facts)
 	if err != nil {
 		return approved{}, err
 	}

@@ -225,6 +225,7 @@ func (k *Keeper) whileRunning(ctx context.Context, out *Outcome, poll monitor.Ou
 	if out.State == delegation.Ready {
 		out.take(k.keepUp(ctx, cl, poll))
 	}
+	out.take(k.checkRemovals(ctx, cl, poll.State))
 	err = k.report(ctx, cl, out)
 	if err != nil && !synod.HasStatus(err, http.StatusUnauthorized) {
 		out.take(err)

@@ -82,7 +82,7 @@ var subjects = map[string]string{
 	tables.GovPrefix + "synod.setup":         "",
 
 	tables.ModulesBytecode: "", tables.ModulesVersion: "", tables.InterpreterFlush: "",
-	tables.Proposals: "", tables.ProposalsInfo: "", tables.COSEHistory: "", tables.COSERecentProposals: "",
+	tables.Proposals: "", tables.ProposalsInfo: "", tables.COSEHistory: "", tables.COSERecentProposals: "", tables.Suspensions: "",
 }
 
 // Facts describes changes in words. names has the names of members and users by ID.

@@ -28,7 +28,7 @@ func (v *Visit) Advance(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	return v.saveJoinPolicy(ctx)
+	return errors.Join(v.saveJoinPolicy(ctx), v.seeAccess(ctx))
 }
 
 // Refresh is Follow for a member's own act, so it also saves the anchor. A service that has no anchor, or has

@@ -10,7 +10,7 @@ import (
 	"synod/internal/consortium/recovery"
 )
 
-// Baseline returns that of a service's key. It is empty for virtual nodes.
+// Baseline returns that of a service's key. For virtual nodes, it is only about removals.
 func (d Dir) Baseline(key string) (recovery.Baseline, error) {
 	m, err := d.memory(key)
 	if err != nil {

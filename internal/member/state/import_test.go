@@ -91,7 +91,7 @@ func TestImportOfAnEarlierKeyReachesTheLaterOnes(t *testing.T) {
 func TestImportKeepsTheRemovalsOfBothDevices(t *testing.T) {
 	remove := func(d Dir, key, user string) {
 		testkit.NoError(t, d.changeRemovals(t.Context(), key, nil, synod.TxID{View: 2, SeqNo: 5}, func(l removal.List, at removal.Point) removal.List {
-			return l.After([]byte(`{"actions":[{"name":"remove_user","args":{"user_id":"`+user+`"}}]}`), at)
+			return l.After([]byte(`{"actions":[{"name":"remove_user","args":{"user_id":"`+user+`"}},{"name":"remove_seat","args":{"seat":"`+user+`"}}]}`), at)
 		}))
 	}
 	d, other := In(t.TempDir()), In(t.TempDir())
@@ -103,6 +103,11 @@ func TestImportKeepsTheRemovalsOfBothDevices(t *testing.T) {
 	got := testkit.Must(d.removals(laterKey, nil))
 	if len(got) != 2 {
 		t.Errorf("got %v, want both removals", got)
+	}
+	testkit.NoError(t, d.Inherit(t.Context(), laterKey, []string{anchoredKey}))
+	users := testkit.Must(d.Seen(laterKey)).Baseline.Removals()
+	if len(users) != 2 {
+		t.Errorf("got %v, want both users", users)
 	}
 }
 

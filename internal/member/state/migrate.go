@@ -86,6 +86,7 @@ func (d Dir) migrate(m *memory) error {
 		old.Anchor, m.Anchor = m.Anchor, anchor
 	}
 	m.Add(&old.File)
+	withoutHolders(m.Removals.List, &m.Baseline)
 	m.Settled = withMissing(m.Settled, old.Settled)
 	for id, accepted := range old.Consents {
 		m.addConsents(id, accepted)

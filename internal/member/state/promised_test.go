@@ -7,6 +7,7 @@ import (
 	"slices"
 	"testing"
 
+	"synod/internal/consortium/recovery"
 	"synod/internal/lab/promises"
 	"synod/internal/lab/testkit"
 )
@@ -94,5 +95,16 @@ func wantMigration(t *testing.T, d Dir, key string) {
 		if !isAbsent(file) {
 			promises.Whole(t, file, testkit.Must(os.ReadFile(file)), got)
 		}
+	}
+}
+
+func TestPromisedRemovalsStillCount(t *testing.T) {
+	promises.Stored(t)
+	const key = "9d67828c44f46b134103fed309315515f4bc7ec03e6a4b9022fcfb692307f254"
+	d := In(t.TempDir())
+	testkit.NoError(t, os.CopyFS(string(d), os.DirFS("../../cli/testdata/release-0.6.0/tdx/state/synod")))
+	got := recovery.Names(testkit.Must(d.Seen(key)).Baseline.Removals())
+	if !slices.Equal(got, []string{"user:71b3fd9a9f5648991b5c20c365dca8768a730cf45f1d7e61abc22903abc1d95c"}) {
+		t.Errorf("got the removals %q, want that of the user", got)
 	}
 }

@@ -114,7 +114,6 @@ func (d Dir) UpdateRecords(ctx context.Context, memberKey string, change func(ol
 	if err != nil {
 		return recordsNotSaved(file, err)
 	}
-	_ = d.noteRecords(ctx, old, next) //nolint:errcheck // the list is advice, so it must stop no signature. synod status reports a damaged one
 	return nil
 }
 

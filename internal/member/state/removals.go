@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"path/filepath"
 	"reflect"
 	"slices"
 	"time"
@@ -12,12 +11,10 @@ import (
 	"synod"
 	"synod/client"
 	"synod/internal/consortium/majority"
+	"synod/internal/consortium/recovery"
 	"synod/internal/consortium/removal"
 	"synod/internal/consortium/servicefile"
-	"synod/internal/consortium/signing"
 	"synod/internal/store/founding"
-	"synod/internal/store/tables"
-	"synod/internal/store/wholefile"
 )
 
 // NoteDecided remembers what some proposals, which have passed by a committed transaction, remove or add again.
@@ -61,28 +58,6 @@ func (v *Visit) notePassed(ctx context.Context, found results) error {
 		return nil
 	}
 	return v.dir.note(ctx, v.client, v.watch.Anchor.Committed, func(l removal.List, at removal.Point) removal.List { return l.With(passed, at) })
-}
-
-// noteRecords remembers the members whom a change of the records drops.
-func (d Dir) noteRecords(ctx context.Context, oldText, newText []byte) error {
-	if oldText == nil {
-		return nil
-	}
-	before, errBefore := sharedRecords(oldText)
-	after, err := sharedRecords(newText)
-	if errBefore != nil || err != nil {
-		return errors.Join(errBefore, err)
-	}
-	for _, old := range before.Services {
-		r := after.Of(lastKey(old))
-		if r == nil || old.Consortium == nil || r.Consortium == nil || signing.Digest(old.Consortium.Members) == signing.Digest(r.Consortium.Members) {
-			continue
-		}
-		err = errors.Join(err, d.changeRemovals(ctx, lastKey(r), nil, r.Root.TxID, func(l removal.List, at removal.Point) removal.List {
-			return l.WithChange(old.Consortium.Members, r.Consortium.Members, at)
-		}))
-	}
-	return err
 }
 
 // hasRemovals spares most users the requests. If a file is damaged, it may have some.
@@ -142,6 +117,10 @@ func (d Dir) changeRemovals(ctx context.Context, key string, earlier []string, b
 			return err
 		}
 		next := change(slices.Clone(old), at)
+		err = d.edit(key, func(m *memory) { next = withoutHolders(next, &m.Baseline) })
+		if err != nil {
+			return err
+		}
 		if len(old)+len(next) == 0 || reflect.DeepEqual(old, next) {
 			return nil
 		}
@@ -208,19 +187,6 @@ func (d Dir) Undone(ctx context.Context, cl *client.Client) (removal.List, error
 	return undone, err
 }
 
-// InsteadOfSigning is removal.List.InsteadOfSigning for a service. If that is not known, it says so instead.
-func (d Dir) InsteadOfSigning(ctx context.Context, cl *client.Client) string {
-	lost, err := d.lostRemovals(ctx, cl)
-	lost = slices.DeleteFunc(lost, func(r removal.Removal) bool { return r.Member() == "" })
-	if len(lost) > 0 {
-		lost, err = d.undoneIn(ctx, cl, founding.GroupMembers, lost)
-	}
-	if err != nil && len(lost) == 0 {
-		return fmt.Sprintf("it is not known whether a removed key is back (%v). Before you sign a list of members, see synod status", err)
-	}
-	return lost.InsteadOfSigning()
-}
-
 // lostRemovals returns those whose transaction the service's history lacks.
 func (d Dir) lostRemovals(ctx context.Context, cl *client.Client) (removal.List, error) {
 	if !d.hasRemovals() {
@@ -243,6 +209,7 @@ func (d Dir) lostRemovals(ctx context.Context, cl *client.Client) (removal.List,
 	if err != nil {
 		return nil, err
 	}
+	all = withoutHolders(all, &recovery.Baseline{})
 	return slices.DeleteFunc(all, func(r removal.Removal) bool { return r.Held.IsKept(answer.Anchor.Statement, current.Previous) }), nil
 }
 
@@ -263,40 +230,17 @@ func (d Dir) undoneIn(ctx context.Context, cl *client.Client, group string, lost
 			holding = append(holding, r)
 			continue
 		}
-		if rows.Has(tables.MemberCerts, []byte(r.Successor.ID())) { // only the old key has to go
-			r.Successor = nil
-		}
-		err = errors.Join(err, d.writeSuccessor(r.Successor))
 		undone = append(undone, r)
 	}
 	if holding == nil {
-		return undone, err
+		return undone, nil
 	}
-	return undone, errors.Join(err, d.note(ctx, cl, w.Anchor.Committed, func(l removal.List, _ removal.Point) removal.List {
+	return undone, d.note(ctx, cl, w.Anchor.Committed, func(l removal.List, _ removal.Point) removal.List {
 		for i, r := range l {
 			if slices.ContainsFunc(holding, r.IsAbout) {
 				l[i].Held = removal.Point{Statement: w.Anchor.Statement, TxID: w.Anchor.Committed}
 			}
 		}
 		return l
-	}))
-}
-
-// writeSuccessor writes the files that synod member replace reads, and sets s.File. s may be nil.
-func (d Dir) writeSuccessor(s *removal.Successor) error {
-	if s.ID() == "" {
-		return nil
-	}
-	name := d.Path("successors", s.ID())
-	err := wholefile.MkdirAll(filepath.Dir(name), 0o700)
-	if err == nil {
-		err = wholefile.Write(name+"_cert.pem", []byte(s.Certificate), 0o600)
-	}
-	if err == nil && s.EncryptionKey != "" {
-		err = wholefile.Write(name+"_enc_pubk.pem", []byte(s.EncryptionKey), 0o600)
-	}
-	if err == nil {
-		s.File = name + "_cert.pem"
-	}
-	return err
+	})
 }

@@ -16,6 +16,7 @@ func (d Dir) Seen(key string) (*recovery.Seen, error) {
 	if err != nil {
 		return nil, err
 	}
+	d.addStoredRemovals(k.memory)
 	return k.seen(), nil
 }
 

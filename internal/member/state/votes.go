@@ -64,10 +64,11 @@ func (d Dir) Readmitted(cl *client.Client, proposal []byte) []recovery.Ban {
 	key, _ := keyOf(cl.ServiceCertificate()) // SaveVote reports each failure
 	b, _ := d.Baseline(key)
 	cast := recovery.VoteFor("", proposal, nil)
+	removals := b.ReadmittedBy(majority.ActionsOf(proposal, nil))
 	if cast == nil {
-		return nil
+		return removals
 	}
-	return b.Readmits(*cast)
+	return append(b.Readmits(*cast), removals...)
 }
 
 // settings returns the rows that say which code a withdrawn release has. If the node does not show them, it returns the anchor's.

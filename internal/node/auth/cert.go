@@ -2,6 +2,7 @@ package auth
 
 import (
 	"synod/app"
+	"synod/internal/base/holders"
 	"synod/internal/store/tables"
 )
 
@@ -82,6 +83,9 @@ var (
 
 // withData returns a user or member as a caller, with its data from governance. key is id as bytes.
 func (a *attempt) withData(policy, id string, key, der []byte, src dataSource) (*app.Caller, *refusal, error) {
+	if src == userData && len(holders.InForce(a.tx, holders.UserKey(id))) > 0 {
+		return nil, refuse("A recovery has brought this user back, and members are voting on its removal"), nil
+	}
 	caller := &app.Caller{Policy: policy, ID: id, Cert: der}
 	if row, ok := a.tx.Get(src.table, key); ok {
 		data, err := a.cache.data(src.table, src.field, row)

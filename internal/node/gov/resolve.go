@@ -47,6 +47,9 @@ func (g *gov) resolve(c *app.Context, p *proposal, constitution script, fresh sy
 	if err != nil {
 		return err
 	}
+	if state == tables.ProposalOpen && endsSuspension(c.Tx(), p, votes) {
+		state = tables.ProposalRejected
+	}
 	p.info.State, p.failures = state, failures
 	if state == tables.ProposalOpen {
 		return nil
@@ -67,6 +70,7 @@ func (g *gov) resolve(c *app.Context, p *proposal, constitution script, fresh sy
 		return internal("Failed to apply(): %s", err)
 	}
 	checkHidden := guardHidden(c.Tx(), p.info.ProposerID, votes)
+	settleSuspensions := guardSuspensions(c.Tx(), p)
 	_, failure, err := g.call(c, run{
 		script: constitution, function: "apply", args: []any{string(p.body), p.id},
 		access: js.GovReadWrite, effects: g.effects(c.Context(), c.Tx()),
@@ -83,7 +87,11 @@ func (g *gov) resolve(c *app.Context, p *proposal, constitution script, fresh sy
 	if err := checkHidden(); err != nil {
 		return err
 	}
-	return g.keepsRules(c, constitution, was)
+	err = g.keepsRules(c, constitution, was)
+	if err != nil {
+		return err
+	}
+	return settleSuspensions()
 }
 
 // ballotTimesMax is the time limit for all ballots of a proposal together, each time that

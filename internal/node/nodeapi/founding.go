@@ -4,6 +4,8 @@ import (
 	"bytes"
 
 	"synod/app"
+	"synod/internal/base/holders"
+	"synod/internal/node/gov"
 	"synod/internal/node/lifecycle"
 	"synod/internal/store/founding"
 	"synod/internal/store/tables"
@@ -53,6 +55,12 @@ func (n *API) founding(c *app.Context) (*founding.Answer, error) {
 		state := n.Store.Begin() // app.Tx cannot list the tables
 		out.Rows = rowsOf(state, groups)
 		state.Release()
+	}
+	if groups == holders.Group {
+		out.Holders, err = gov.Holders(c.Tx())
+	}
+	if err != nil {
+		return nil, err
 	}
 	if out.Anchor, err = n.anchor(c.Tx(), key, current); err != nil {
 		return nil, err

@@ -8,6 +8,7 @@ import (
 
 	"synod"
 	"synod/app"
+	"synod/internal/base/holders"
 	"synod/internal/node/core"
 	"synod/internal/node/gov"
 	"synod/internal/node/lifecycle"
@@ -20,7 +21,7 @@ import (
 func (n *API) watchRoutes(a *app.App) {
 	get(a, "/watch", n.watch, text{
 		summary: "Committed anchor with its signed root, and the last writes to rules and nodes",
-		query:   []parameter{{"rows", "true adds the rows of the constitution, the members, the join policy and the application; or a list of groups, with commas"}},
+		query:   []parameter{{"rows", "true adds the rows of the constitution, the members, the join policy and the application; or a list of groups, with commas; or access, for who has access"}},
 	}).NoTx().Hide()
 }
 
@@ -44,10 +45,16 @@ func (n *API) watch(c *app.Context) (*founding.Watch, error) {
 		if err == nil && rows != "" {
 			addRows(w, state, rows)
 		}
+		if err == nil && rows == holders.Group && state.Len(holders.Assigned)+state.Len(tables.UserCerts) <= holdersMax {
+			w.Holders, err = gov.Holders(state)
+		}
 		state.Release()
 		return w, err
 	}
 }
+
+// holdersMax bounds what each member fetches and saves after a change of users.
+const holdersMax = 10_000
 
 func addRows(w *founding.Watch, state *kv.Tx, groups string) {
 	if groups == "true" {

@@ -11,6 +11,7 @@ import (
 	"slices"
 
 	"synod"
+	"synod/internal/base/holders"
 	"synod/internal/base/sha256hex"
 	"synod/internal/store/tables"
 )
@@ -27,6 +28,8 @@ type Answer struct {
 	Anchor *Anchor `json:"anchor,omitempty"`
 	// Rows has those of the groups that the caller asks for.
 	Rows []Row `json:"rows,omitempty"`
+	// Holders comes with the group holders.Group.
+	Holders *holders.List `json:"holders,omitempty"`
 }
 
 // RowKey returns the key of the statement in a transaction. Keys sort as their seqnos do.

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"synod"
+	"synod/internal/base/holders"
 	"synod/internal/store/tables"
 	"synod/receipt"
 )
@@ -30,6 +31,8 @@ type Watch struct {
 
 	// Rows has those of the groups that the caller asks for.
 	Rows []Row `json:"rows,omitempty"`
+	// Holders comes with the group holders.Group, unless there are too many.
+	Holders *holders.List `json:"holders,omitempty"`
 	// Open and BeforeOpen come with the rows of all RuleTables. The anchor has them too, but programs of 0.6.0 read them here.
 	Open       []string   `json:"open,omitempty"`
 	BeforeOpen synod.TxID `json:"before_open,omitzero"`

@@ -159,6 +159,8 @@ func (t *transaction) ownDrop(r row, got []byte) bool {
 // store their JWT keys in other tables.
 func (t *transaction) judged(table string) bool {
 	switch table {
+	case tables.Suspensions: // after the opening, the node's clock decides
+		return false
 	case tables.COSERecentProposals:
 		return t.window
 	case tables.JWTSigningKeys:

@@ -17,7 +17,7 @@ import { forgetAccepted, saveAccepted } from './accepted'
 import type { Reviewed } from './change'
 import { knownOf } from './known'
 import { relayed } from './node'
-import { afterReview, encrypt } from './share'
+import { afterReview, encrypt, reviewAndRemove, type Expected } from './share'
 import { signSuccession } from './sign'
 import { run, type Consent } from './tasks'
 
@@ -114,10 +114,13 @@ async function voteToOpen(next: db.Pin, key: Held, approved: Approval) {
   }
 }
 
-async function sendShare(next: db.Pin, key: Held, approved: Approval) {
+async function expectedBy(next: db.Pin, approved: Approval): Promise<Expected> {
   const known = { ...(await knownOf(next)), key: approved.pinned }
-  const expected = { policy: approved.policy, known, consent: consentOf(approved) }
-  const { share } = await encrypt(next.network, key, expected, next)
+  return { policy: approved.policy, known, consent: consentOf(approved) }
+}
+
+async function sendShare(next: db.Pin, key: Held, approved: Approval) {
+  const { share } = await encrypt(next.network, key, await expectedBy(next, approved), next)
   if ('verdict' in share) throw new Unanswered(share.verdict)
   if (share.checked.digest !== approved.recovery.digest)
     throw new Error('The share was not sent: the node now shows another recovery than the one that you have approved.')
@@ -139,6 +142,7 @@ async function takeStep(network: string, key: Held, approved: Approval) {
   const next = pin.key === service ? pin : await replaced(pin, service, approved.certificate)
   await refuseTwin(next)
   await saveAccepted(service, key.memberId, await settledBy(approved))
+  if (approved.again?.users) await reviewAndRemove(next, key, await expectedBy(next, approved))
   const { body: progress } = await api.node(network, 'node/recovery', 'primary')
   switch (await run('nextStep', { progress, member: key.memberId })) {
     case 'vote':

@@ -4,7 +4,7 @@ import { withAnchor, type Anchor } from '../crypto/anchor'
 import * as db from '../crypto/db'
 import { fingerprintOf } from '../crypto/x509'
 import { isOperator } from '../operator'
-import { learn } from './learn'
+import { learn, learnAccess } from './learn'
 import { direct, readJSON } from './node'
 import { keepRows } from './rows'
 import { allSeen, changeLearned, keysBefore, learned, ranOnHardware } from './seen'
@@ -26,7 +26,9 @@ export async function noteLastState(network: string) {
   const isDue = !same || Math.abs(asked.at - last.at) >= ASK_EVERY
   if (isDue) await askNode(network, pin, asked)
   const hasLearned = await learn(network, pin.key, isDue)
-  if (isDue || hasLearned) await keepRows(network, (await allSeen())[pin.key])
+  if (!isDue && !hasLearned) return
+  await keepRows(network, (await allSeen())[pin.key])
+  await learnAccess(network, pin.key)
 }
 
 async function askNode(network: string, pin: db.Pin, asked: { at: number; members?: string }) {

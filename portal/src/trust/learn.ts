@@ -90,3 +90,25 @@ export async function learn(network: string, key: string, again: boolean): Promi
   })
   return true
 }
+
+// learnAccess reads who has access, if the digests say that this has changed. Whoever has lost it is removed.
+export async function learnAccess(network: string, key: string): Promise<void> {
+  const { anchor, baseline } = (await allSeen())[key] ?? {}
+  const known = baseline?.access
+  if (!anchor) return
+  const isSame = (group: 'members' | 'users' | 'access') => known?.tables[group] === anchor.tables[group]
+  if (known?.statement === anchor.statement && isSame('members') && isSame('users') && isSame('access')) return
+  const read = readJSON<Watch & { holders?: object }>(direct(network, key), '/node/watch?rows=access')
+  const access = await read.catch(() => undefined) // the next visit asks again
+  if (!access?.holders || access.anchor.service_key !== key) return
+  await changeLearned(key, async now => ({ ...now, baseline: await baselineAfter(key, { access }) }))
+}
+
+// noteRoles is for an administrator who is also a member, whose approval of a restore must know what it has removed.
+export async function noteRoles(key: string, id: string, after: string[], shown?: string[]): Promise<void> {
+  if (!(await learned())[key]) return
+  await changeLearned(key, async now => {
+    const before = shown ?? now.baseline?.access?.holders?.ledger?.[id]?.roles ?? []
+    return { ...now, baseline: await baselineAfter(key, { roles: { id, before, after } }) }
+  })
+}

@@ -10,7 +10,7 @@ import { Verifier, decode, stubBrowser, withoutKeepers } from '../crypto/testdat
 import type { Withheld } from '../verify/verifier'
 import { approvalsOf, consentOf } from './approval'
 import { knownOf, noteLastState } from './known'
-import { learn } from './learn'
+import { learn, learnAccess } from './learn'
 import type { Reader } from './node'
 import { allSeen, changeLearned, keysBefore, liftBan, saveVote } from './seen'
 import { exportServiceFile, importServiceFile } from './service_file'
@@ -248,4 +248,19 @@ test('an import keeps what only the command line knows', async () => {
 test('the file of another service is refused', async () => {
   await expect(importing(JSON.stringify({ version: 2, service_key: next }))).rejects.toThrow('another service')
   await expect(importing('{}')).rejects.toThrow('not a member')
+})
+
+test('a user who has gone stays removed until the member lifts that', async () => {
+  const show = async (committed: string, users: string[]) => {
+    const anchor = { ...pin.anchor, committed, tables: { ...pin.anchor!.tables, users: committed } }
+    read.mockResolvedValueOnce({ status: 200, body: utf8(JSON.stringify({ anchor, holders: { members: {}, users } })) })
+    await learnAccess('bank', pin.key)
+  }
+  await changeLearned(pin.key, now => ({ ...now, before: keysBefore(pin) }))
+  await show('4.70', ['u'])
+  await show('4.71', [])
+  await show('4.72', ['u'])
+  expect((await seen()).baseline).toMatchObject({ bans: [{ kind: 'user', value: 'u' }] })
+  await liftBan('bank', 'user:u')
+  expect((await seen()).baseline).toMatchObject({ bans: [{ kind: 'user', turn: 1 }] })
 })

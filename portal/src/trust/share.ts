@@ -8,9 +8,10 @@ import * as db from '../crypto/db'
 import { decryptShare, type Held } from '../crypto/keys'
 import { KeyLocked, isLocked, privateKeys } from '../crypto/unlocked'
 import { Verifier, type EncryptedShare, type Withheld } from '../verify/verifier'
-import { acceptedBy } from './accepted'
+import { acceptedBy, saveAccepted } from './accepted'
 import { knownOf } from './known'
 import { relayed } from './node'
+import { removeUsers } from './removals'
 import { savedRows } from './rows'
 import { saveApproved } from './seen'
 import { lostKey } from './sign'
@@ -78,6 +79,18 @@ async function reviewOf(pin: db.Pin, by: Held, expected: Expected) {
   return { verdict, recorded: { ...input, responses } }
 }
 
+// reviewAndRemove also proposes to remove the users who would return, once the member has accepted the verdict.
+export async function reviewAndRemove(pin: db.Pin, by: Held, expected: Expected) {
+  const reviewed = await reviewOf(pin, by, expected)
+  const { verdict } = reviewed
+  if (!verdict.recovery || verdict.refusal || !verdict.proof || !verdict.again?.users) return reviewed
+  const hasRead = expected.consent.verdict === verdict.id
+  if (!hasRead && verdict.doubts?.some(d => d.kind === 'returns')) return reviewed
+  if (hasRead) await saveAccepted(pin.key, by.memberId, verdict.settles)
+  await removeUsers(pin, by, verdict.again)
+  return reviewOf(pin, by, expected)
+}
+
 // knownByHand is for a member who has pinned the new key, and may have typed that of the lost service.
 export async function knownByHand(pin: db.Pin, typed = ''): Promise<Known> {
   const known = { ...(await knownOf(pin)), key: typed || (lostKey(pin) ?? ''), named: true }
@@ -98,7 +111,7 @@ export async function encrypt(network: string, by: Held, given?: Expected, appro
   if (isLocked(by)) throw new KeyLocked(by) // an approval tries again and again, and a verifier is costly
   const offer = await offered(network)
   const expected: Expected = given ?? { known: await knownByHand(pin), consent: {} }
-  const { verdict, recorded } = await reviewOf(pin, by, expected)
+  const { verdict, recorded } = await reviewAndRemove(pin, by, expected)
   if (!verdict.recovery || verdict.refusal)
     return { share: { verdict: { id: '', ...verdict } }, pin, expected, others: [] }
   // A restore under a new name is a copy. The original keeps what its ledger lacks.

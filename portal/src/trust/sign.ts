@@ -9,6 +9,7 @@ import { signFor } from '../signing/message'
 import { acceptedBy } from './accepted'
 import { checkSoon, pinWithFile } from './file'
 import { direct, type Reader } from './node'
+import { removeAgain } from './removals'
 import { savedRows } from './rows'
 import { allSeen } from './seen'
 import { Refused, run, type Decision, type RecoveryInput, type Signer } from './tasks'
@@ -64,7 +65,7 @@ export async function signSuccession(
   said: RecoveryInput,
   approved?: db.Pin,
 ) {
-  const { old_keys } = await carryOut(
+  const { old_keys, again } = await carryOut(
     network,
     key,
     async (signer, read, pin) => {
@@ -88,6 +89,7 @@ export async function signSuccession(
     approved,
   )
   if (!old_keys?.length) throw new Refused('no_previous', 'this browser does not know which service was lost')
+  if (again) await removeAgain(approved ?? (await pinWithFile(network)), key, again)
 }
 
 // signChange signs a proposal's members and firmware. Call it before a ballot that accepts exactly this text.

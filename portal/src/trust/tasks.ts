@@ -5,7 +5,7 @@ import type { Anchor } from '../crypto/anchor'
 import { base64, hex } from '../crypto/bytes'
 import type { Consortium, Root, Signatory } from '../crypto/db'
 import { sentence } from '../verify/steps'
-import { Verifier, type Finding, type RecoveryVerdict } from '../verify/verifier'
+import { Verifier, type Again, type Finding, type RecoveryVerdict } from '../verify/verifier'
 import type { Reader } from './node'
 
 // OwnKeys is charter.Own of the Go code.
@@ -88,10 +88,13 @@ export interface Vote {
 export interface Baseline {
   rules?: Partial<Anchor['tables']>
   shown_digest?: string
+  access?: { tables: Anchor['tables']; statement?: string; holders?: { ledger?: Record<string, { roles: string[] }> } }
 }
 
 export type BaselineChange =
   | { shown: { joinPolicy: object; tables: Anchor['tables'] } }
+  | { access: object }
+  | { roles: { id: string; before: string[]; after: string[] } }
   | { vote: Vote }
   | { approved: Baseline }
   | { lift: string }
@@ -137,6 +140,7 @@ export interface Decision {
   records: string | null
   statements?: string[]
   old_keys?: string[]
+  again?: Again
   unsigned_firmware?: string
 }
 

@@ -217,6 +217,12 @@ export interface Finding {
   bans?: string[] // that a member would have to lift
 }
 
+// Again is recovery.Again of the Go code.
+export interface Again {
+  users?: { name: string; args: Record<string, unknown> }[]
+  members?: { name: string; args: Record<string, unknown> }[]
+}
+
 // RecoveryVerdict is recovery.Verdict of the Go code, for a service that is a recovery of the known one.
 export interface RecoveryVerdict {
   id: string
@@ -227,6 +233,7 @@ export interface RecoveryVerdict {
   notices?: Finding[]
   settles?: string[] // what a member who answers all doubts is not asked again
   readmits?: Finding // stops the share, until the recovering service has repeated a ban
+  again?: Again // removes those who would return
   changed?: object[]
   lost?: number
   seen_at?: string

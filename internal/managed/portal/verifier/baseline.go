@@ -40,7 +40,7 @@ func (all allSeen) ownBaseline(key string) recovery.Baseline {
 	return seen.Stored.Baseline(seen.Anchor, seen.Votes)
 }
 
-// baselineChange has one of its last four fields.
+// baselineChange has one of its fields after Key.
 type baselineChange struct {
 	Seen allSeen `json:"seen"`
 	Key  string  `json:"key"`
@@ -49,6 +49,12 @@ type baselineChange struct {
 		JoinPolicy *attest.Policy   `json:"joinPolicy"`
 		Tables     founding.Digests `json:"tables"`
 	} `json:"shown"`
+	Access *founding.Watch `json:"access"`
+	Roles  *struct {
+		ID     string   `json:"id"`
+		Before []string `json:"before"`
+		After  []string `json:"after"`
+	} `json:"roles"`
 	Vote     *recovery.Vote     `json:"vote"`
 	Approved *recovery.Baseline `json:"approved"`
 	Lift     string             `json:"lift"`
@@ -63,6 +69,10 @@ func changeBaseline(_ *round, in baselineChange) (map[string]*recovery.Baseline,
 	case in.Shown != nil:
 		b.See(in.Shown.JoinPolicy, in.Shown.Tables.JoinPolicy)
 		b.Begin(in.Shown.Tables)
+	case in.Access != nil:
+		b.SeeAccess(in.Access)
+	case in.Roles != nil:
+		b.SeeRoles(in.Roles.ID, in.Roles.Before, in.Roles.After)
 	case in.Vote != nil:
 		b.Vote(*in.Vote)
 	case in.Approved != nil:

@@ -6,6 +6,7 @@ import { CallerChoice, useCaller } from '../../call/caller'
 import { WaitsForKey } from '../../lock/unlock'
 import { memberName, useMembers } from '../../network/members'
 import type { PageProps } from '../../network/page'
+import { noteRoles } from '../../trust/learn'
 import {
   Button,
   Dialog,
@@ -119,6 +120,7 @@ export function LedgerUsers(page: PageProps) {
       {change && (
         <RoleDialog
           ledger={ledger}
+          service={page.trust.pin?.key}
           removed={change.removed}
           onClose={() => {
             setChange(undefined)
@@ -131,11 +133,15 @@ export function LedgerUsers(page: PageProps) {
 }
 
 // RoleDialog gives a user a role, or takes all roles from the user that is to be removed.
-function RoleDialog({ ledger, removed, onClose }: { ledger: Ledger; removed?: User; onClose: () => void }) {
+function RoleDialog(p: { ledger: Ledger; service?: string; removed?: User; onClose: () => void }) {
+  const { ledger, service, removed, onClose } = p
   const [id, setId] = useState('')
   const [role, setRole] = useState('Reader')
   const save = useMutation({
-    mutationFn: () => (removed ? ledger.removeUser(removed.userId) : ledger.setRole(id.trim(), role)),
+    mutationFn: async () => {
+      await (removed ? ledger.removeUser(removed.userId) : ledger.setRole(id.trim(), role))
+      if (service) await noteRoles(service, removed?.userId ?? id.trim(), removed ? [] : [role], removed?.assignedRoles)
+    },
     onSuccess: onClose,
   })
   return (

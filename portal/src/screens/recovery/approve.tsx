@@ -16,6 +16,7 @@ import { useDerived } from '../../ui/derived'
 import { Button, Cli, Drop, Facts, Hash, Mark, Name, Panel, ProblemView } from '../../ui/ui'
 import { readBase64 } from '../../verify/chosen_file'
 import { Doubts, Refusal, isAnswered } from './doubts'
+import { LiftRemovals } from './lift'
 import { ShareExposure, SharedKey, Statement, UncomparedPin } from './share_check'
 
 const proofs = {
@@ -39,6 +40,7 @@ export function Approve(p: Props) {
   return (
     <Panel title="Your part">
       {review?.refusal && <Refusal finding={review.refusal} network={p.n.name} />}
+      <LiftRemovals network={p.n.name} doubts={review?.doubts} />
       {review?.readmits && <Refusal finding={review.readmits} network={p.n.name} />}
       {((review?.refusal && review.refusal.kind !== 'banned') || policy !== undefined) && (
         <Drop label="Your policy file" onFiles={async ([f]) => setPolicy(f && (await readBase64(f)))} />

@@ -1,0 +1,304 @@
+package recovery
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"synod"
+	"synod/internal/base/holders"
+	"synod/internal/consortium/majority"
+	"synod/internal/crypto/identity"
+	"synod/internal/ledgerapp/wire"
+	"synod/internal/store/founding"
+)
+
+// A removal is a Ban of one of these kinds. So it accumulates, is inherited and ends as any other ban does.
+const (
+	banMember = "member"
+	banUser   = "user"
+	banRole   = "role" // Value is a user of the ledger application, and Limit one of holders.Implied
+)
+
+func (b Ban) isRemoval() bool { return b.Kind == banMember || b.Kind == banUser || b.Kind == banRole }
+
+// Access is who has had access at a transaction. What the next list of the same history lacks is removed.
+type Access struct {
+	// Holders is nil if the node has not shown them.
+	Holders   *holders.List    `json:"holders,omitempty"`
+	Tables    founding.Digests `json:"tables"`
+	Statement string           `json:"statement,omitempty"`
+	At        synod.TxID       `json:"at"`
+}
+
+// IsOf reports whether an anchor has the same holders, by its digests. a may be nil.
+func (a *Access) IsOf(anchor *founding.Anchor) bool {
+	is := anchor.Tables
+	return a != nil && a.Statement == anchor.Statement && a.Tables.Members == is.Members && a.Tables.Users == is.Users && a.Tables.Access == is.Access
+}
+
+// precedes reports whether an anchor's history has the transaction. What a restore has never had is not removed.
+func (a *Access) precedes(anchor *founding.Anchor) bool {
+	var view synod.View
+	for _, first := range anchor.Views {
+		if first.SeqNo <= a.At.SeqNo {
+			view = first.View
+		}
+	}
+	return a.Statement == anchor.Statement || (a.At.SeqNo < anchor.Since && view == a.At.View)
+}
+
+// SeeAccess takes the holders that the open service shows.
+func (b *Baseline) SeeAccess(w *founding.Watch) {
+	was, now := b.Access, &w.Anchor
+	if was != nil && was.Statement == now.Statement && was.At.SeqNo > now.Committed.SeqNo {
+		return
+	}
+	if was != nil && was.Holders != nil && w.Holders != nil && was.precedes(now) {
+		gone := rightsIn(was.Holders)
+		left := rightsIn(w.Holders)
+		maps.DeleteFunc(gone, func(right Ban, _ bool) bool { return left[right] })
+		b.ban(slices.SortedFunc(maps.Keys(gone), compareBans), "")
+	}
+	b.Access = &Access{Holders: w.Holders, Tables: now.Tables, Statement: now.Statement, At: now.Committed}
+}
+
+// SeeRoles takes a change of a ledger's user that this device has made itself. It returns the removals that this undoes.
+func (b *Baseline) SeeRoles(id string, before, after []string) []Ban {
+	if b.Access != nil && b.Access.Holders != nil {
+		access, list := *b.Access, *b.Access.Holders
+		list.Ledger = maps.Clone(list.Ledger)
+		put(&list.Ledger, id, holders.LedgerUser{Roles: after, Tenant: list.Ledger[id].Tenant})
+		access.Holders = &list
+		access.Tables.Access = "changed" // so that the next visit reads the list
+		b.Access = &access
+	}
+	kept := holders.Implied(after)
+	b.ban(slices.DeleteFunc(rolesOf(id, before), func(role Ban) bool { return slices.Contains(kept, role.Limit) }), "")
+	return b.removalsAmong(rightsIn(&holders.List{Ledger: map[string]holders.LedgerUser{id: {Roles: after}}}))
+}
+
+// SeeDecision takes an action that has passed, and reports whether it removes a member or a user. The action may be
+// older than a lift, so it renews no removal.
+func (b *Baseline) SeeDecision(a majority.Action) bool {
+	kind, removes := strings.CutPrefix(a.Name, "remove_")
+	id, _ := a.Args[kind+"_id"].(string)
+	if !removes || (kind != banMember && kind != banUser) {
+		return false
+	}
+	b.merge([]Ban{{Kind: kind, Value: id}})
+	return true
+}
+
+// rightsIn returns the removal that would end each right of some holders.
+func rightsIn(list *holders.List) map[Ban]bool {
+	rights := map[Ban]bool{}
+	for id := range list.Members {
+		rights[Ban{Kind: banMember, Value: id}] = true
+	}
+	for _, id := range list.Users {
+		rights[Ban{Kind: banUser, Value: id}] = true
+	}
+	for id, user := range list.Ledger {
+		for _, role := range rolesOf(id, user.Roles) {
+			rights[role] = true
+		}
+	}
+	return rights
+}
+
+func rolesOf(id string, roles []string) []Ban {
+	var bans []Ban
+	for _, role := range holders.Implied(roles) {
+		bans = append(bans, Ban{Kind: banRole, Value: id, Limit: role})
+	}
+	return bans
+}
+
+// Removals returns those that the member has not lifted.
+func (b *Baseline) Removals() []Ban {
+	removals := slices.DeleteFunc(slices.Clone(b.Bans), func(ban Ban) bool { return !ban.isRemoval() || ban.isLifted() })
+	slices.SortFunc(removals, compareBans)
+	return removals
+}
+
+func (b *Baseline) removalsAmong(rights map[Ban]bool) []Ban {
+	return slices.DeleteFunc(b.Removals(), func(r Ban) bool { return !rights[r.subject()] })
+}
+
+// ReadmittedBy returns the removals that some actions would undo.
+func (b *Baseline) ReadmittedBy(actions []majority.Action) []Ban {
+	added := &holders.List{Members: map[string]bool{}, Ledger: map[string]holders.LedgerUser{}}
+	for _, a := range actions {
+		id, _ := a.Args["user_id"].(string)
+		text, _ := a.Args["cert"].(string)
+		cert, err := identity.ParseCertPEM([]byte(text))
+		if err == nil {
+			id = string(identity.MemberIDOf(cert.Raw))
+		}
+		switch a.Name {
+		case "set_member":
+			added.Members[id] = true
+		case "set_user":
+			added.Users = append(added.Users, id)
+		case "set_ledger_user":
+			added.Ledger[wire.SpellUserID(id)] = holders.LedgerUser{Roles: textsIn(a.Args["roles"])}
+		}
+	}
+	return b.removalsAmong(rightsIn(added))
+}
+
+func textsIn(value any) []string {
+	var texts []string
+	list, _ := value.([]any)
+	for _, each := range list {
+		texts = append(texts, fmt.Sprint(each))
+	}
+	return texts
+}
+
+// Return is one member or user that has a right again which the member has seen removed.
+type Return struct {
+	Removals []Ban
+	// Action removes it again.
+	Action majority.Action
+}
+
+// Returned returns who is back in the open service, as the member saw it last.
+func (b *Baseline) Returned() []Return {
+	if b.Access == nil || b.Access.Holders == nil {
+		return nil
+	}
+	return b.returnsIn(b.Access.Holders)
+}
+
+func (b *Baseline) returnsIn(list *holders.List) []Return {
+	var returns []Return
+	for _, r := range b.removalsAmong(rightsIn(list)) {
+		last := len(returns) - 1
+		if last >= 0 && returns[last].key() == (Return{Removals: []Ban{r}}).key() {
+			returns[last].Removals = append(returns[last].Removals, r)
+			continue
+		}
+		returns = append(returns, Return{Removals: []Ban{r}})
+	}
+	for i, r := range returns {
+		returns[i].Action = b.actionFor(r, list)
+	}
+	return returns
+}
+
+// key names the member or the user. For a user, it is the key of a suspension.
+func (r Return) key() string {
+	first := r.Removals[0]
+	switch first.Kind {
+	case banRole:
+		return holders.RolesKey(first.Value)
+	case banUser:
+		return holders.UserKey(first.Value)
+	}
+	return first.Name()
+}
+
+// actionFor leaves a user only the roles that the member has seen it have. Otherwise a node could get a vote for any role.
+func (b *Baseline) actionFor(r Return, list *holders.List) majority.Action {
+	first := r.Removals[0]
+	if first.Kind != banRole {
+		return *action("remove_"+first.Kind, object{first.Kind + "_id": first.Value})
+	}
+	user := list.Ledger[first.Value]
+	var seen holders.LedgerUser
+	if b.Access != nil && b.Access.Holders != nil {
+		seen = b.Access.Holders.Ledger[first.Value]
+	}
+	roles := holders.Common(holders.Without(user.Roles, r.roles()), seen.Roles)
+	args := object{"user_id": first.Value, "roles": roles}
+	tenant := cmp.Or(seen.Tenant, user.Tenant)
+	if tenant != "" && len(roles) > 0 {
+		args["tenant_id"] = tenant
+	}
+	return *action("set_ledger_user", args)
+}
+
+func (r Return) roles() []string {
+	var roles []string
+	for _, removal := range r.Removals {
+		roles = append(roles, removal.Limit)
+	}
+	return roles
+}
+
+// String says who it is.
+func (r Return) String() string {
+	first := r.Removals[0]
+	if first.Kind == banRole {
+		first.Limit = strings.Join(holders.Without(r.roles(), nil), ", ")
+	}
+	return first.String()
+}
+
+// Again has the actions that an approval proposes, and votes for.
+type Again struct {
+	// Users is one proposal that suspends its users. Proposer is the member who makes it. There is none once the member has done so.
+	Users    []majority.Action `json:"users,omitempty"`
+	Proposer synod.MemberID    `json:"proposer,omitempty"`
+	// Members has one action for each proposal. These follow the opening, before which a service can issue no new shares.
+	Members []majority.Action `json:"members,omitempty"`
+}
+
+// ErrNotSuspended stops a share. The service would otherwise serve the removed users from its first moment.
+var ErrNotSuspended = finding(Returns, "users would return that you have seen removed, and you have not yet proposed to remove them again: approve the recovery first")
+
+// HasRemovals reports whether a review needs Offer.Holders.
+func (k *Known) HasRemovals() bool {
+	b := k.baseline()
+	return len(b.Removals()) > 0
+}
+
+// compareRemovals adds a doubt for each who would return.
+func (r *review) compareRemovals() {
+	list := r.offer.Holders
+	if list == nil {
+		r.doubtUnlisted()
+		return
+	}
+	proposer := slices.IndexFunc(r.known.Members, func(m synod.MemberID) bool { return list.Members[string(m)] })
+	isOwn := func(id string) bool { return slices.Contains(r.known.Members, synod.MemberID(id)) }
+	var users []majority.Action
+	for _, back := range r.baseline.returnsIn(list) {
+		doubt := finding(Returns, "%s would return, although you have seen its removal: an approval proposes to remove it again", back)
+		doubt.Bans = Names(back.Removals)
+		r.doubt(doubt)
+		if back.Removals[0].Kind == banMember {
+			r.Again.Members = append(r.Again.Members, back.Action)
+			continue
+		}
+		users = append(users, back.Action)
+		if proposer >= 0 && !slices.ContainsFunc(list.Proposed[back.key()], isOwn) { // another member could withdraw its own
+			r.Again.Proposer = r.known.Members[proposer]
+		}
+	}
+	if r.Again.Proposer != "" {
+		r.Again.Users = users
+	}
+}
+
+// doubtUnlisted is for a node up to 0.6.0, which neither lists holders nor suspends them. With the tables that the
+// member knows, it has the holders that the member has seen.
+func (r *review) doubtUnlisted() {
+	removals := r.baseline.Removals()
+	if r.Lost == 0 && !slices.ContainsFunc(r.Changed, func(g TableGroup) bool { return g.Name != groupJoinPolicy }) {
+		removals = nil
+		for _, back := range r.baseline.Returned() {
+			removals = append(removals, back.Removals...)
+		}
+	}
+	if len(removals) > 0 {
+		doubt := finding(Returns, "the node does not show who has access, and would refuse none of those whose removal you have seen: %s. "+
+			"Have the operator recover with the present release", List(removals))
+		doubt.Bans = Names(removals)
+		r.doubt(doubt)
+	}
+}

@@ -1,0 +1,51 @@
+package recovery
+
+import (
+	"fmt"
+	"testing"
+
+	"synod"
+	"synod/internal/base/holders"
+	"synod/internal/store/founding"
+)
+
+func TestWhatCountsAsARemoval(t *testing.T) {
+	watch := func(statement string, since, seqno synod.SeqNo, roles ...string) *founding.Watch {
+		a := founding.Anchor{Statement: statement, Since: since, Committed: synod.TxID{View: 2, SeqNo: seqno}, Views: []synod.TxID{{View: 2, SeqNo: 1}}}
+		if since > 1 {
+			a.Committed.View = 4
+			a.Views = append(a.Views, synod.TxID{View: 4, SeqNo: since})
+		}
+		return &founding.Watch{Anchor: a, Holders: &holders.List{Ledger: map[string]holders.LedgerUser{"u": {Roles: roles}}}}
+	}
+	for name, test := range map[string]struct {
+		next *founding.Watch
+		want string
+	}{
+		"a promotion":                    {watch("first", 1, 30, "Administrator"), "[]"},
+		"a weaker role":                  {watch("first", 1, 30, "reader"), "[role:Contributor:u]"},
+		"a node that lags":               {watch("first", 1, 10), "[]"},
+		"a restore from before the user": {watch("second", 15, 30), "[]"},
+		"a removal after a reboot":       {watch("second", 25, 30), "[role:Contributor:u role:Reader:u]"},
+	} {
+		var b Baseline
+		b.SeeAccess(watch("first", 1, 20, "Contributor"))
+		b.SeeAccess(test.next)
+		b.SeeAccess(watch("third", 50, 60, "Administrator")) // no newer state ends a removal
+		got := fmt.Sprint(Names(b.Removals()))
+		if got != test.want {
+			t.Errorf("%s: got %s, want %s", name, got, test.want)
+		}
+	}
+}
+
+func TestANodeGetsNoVoteForARole(t *testing.T) {
+	var b Baseline
+	b.SeeAccess(&founding.Watch{Holders: &holders.List{}})
+	b.SeeRoles("u", []string{"custom", "Reader"}, []string{"Reader"})
+	claimed := &holders.List{Ledger: map[string]holders.LedgerUser{"u": {Roles: []string{"custom", "Administrator"}}}}
+	got := fmt.Sprint(b.returnsIn(claimed)[0].Action.Args["roles"])
+	if got != "[Reader]" {
+		t.Errorf("the proposal leaves %s, want [Reader]", got)
+	}
+}
