@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"slices"
 	"strings"
 
 	"synod/internal/base/hint"
@@ -64,9 +65,17 @@ func (d Dir) Import(ctx context.Context, f *servicefile.File) (result Imported, 
 		if err != nil {
 			return err
 		}
+		earlier, err := d.readWithSuccessors(slices.Concat(f.Replaces, f.Baseline.Keys), f.Key)
+		if err != nil {
+			return err
+		}
 		err = d.edit(f.Key, func(m *memory) {
 			m.AddRemovals(inherited)
 			m.Import(f, device)
+			for _, k := range earlier { // from now on, a review may end at the file's key
+				m.Baseline.AddBans(k.Baseline)
+				m.inherit(k.memory)
+			}
 			result = m.imported()
 		})
 		if err != nil {

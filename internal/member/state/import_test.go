@@ -88,6 +88,22 @@ func TestImportOfAnEarlierKeyReachesTheLaterOnes(t *testing.T) {
 	wantBans(t, d, laterKey, "new")
 }
 
+// A review ends at the newest key with an anchor, and no connection comes before it if the service is lost.
+func TestImportOfALaterKeyHidesNoBanOrVote(t *testing.T) {
+	followed, approved := servicefile.New(laterKey), servicefile.New(laterKey)
+	followed.Replaces, approved.Baseline.Keys = []string{anchoredKey}, []string{anchoredKey}
+	for _, later := range []*servicefile.File{followed, approved} {
+		d := In(t.TempDir())
+		votingAs060(t, d, 10, "aa")
+		importing(t, d, later)
+		wantBans(t, d, laterKey, "aa")
+		votes := testkit.Must(d.Seen(laterKey)).Votes
+		if len(votes) != 1 {
+			t.Errorf("got the votes %v, want that of the earlier key", votes)
+		}
+	}
+}
+
 func TestImportKeepsTheRemovalsOfBothDevices(t *testing.T) {
 	remove := func(d Dir, key, user string) {
 		testkit.NoError(t, d.changeRemovals(t.Context(), key, nil, synod.TxID{View: 2, SeqNo: 5}, func(l removal.List, at removal.Point) removal.List {
