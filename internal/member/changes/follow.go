@@ -44,16 +44,31 @@ type Result struct {
 	// JoinPolicy is that of verified rows, if this call has read any.
 	JoinPolicy *attest.Policy
 
-	shown recovery.Baseline // has seen each join policy in the feed
+	shown  recovery.Baseline // has seen each join policy in the feed
+	undone recovery.Baseline // has the bans that decisions lack in their own transactions
 }
 
-// undoneBans returns the bans in a feed whose join policy no votes explain. A host that poses as the service can show the
-// ballots for a ban, and then put the row back. The join policy at the end of the feed hides that ban.
-func (r Result) undoneBans() recovery.Baseline {
-	if r.Findings == nil || r.Disputed[founding.GroupJoinPolicy] == "" {
-		return recovery.Baseline{}
+// HiddenBans returns the bans in a feed that the join policy at its end may hide. A host that poses as the service can show the
+// ballots for a ban, and then leave the row as it is, or put it back without a vote.
+func (r Result) HiddenBans() recovery.Baseline {
+	hidden := r.undone
+	if r.Findings != nil && r.Disputed[founding.GroupJoinPolicy] != "" {
+		hidden.AddBans(r.shown)
 	}
-	return r.shown
+	return hidden
+}
+
+// see takes the rows after a transaction.
+func (r *Result) see(seqno synod.SeqNo, writes []majority.Write, rows majority.Rows) {
+	if slices.ContainsFunc(writes, isOfJoinPolicy) {
+		r.shown.See(joinPolicyOf(rows), "")
+	}
+	if len(r.Decisions) == 0 || r.Decisions[len(r.Decisions)-1].SeqNo != seqno {
+		return
+	}
+	after := recovery.Baseline{Shown: joinPolicyOf(rows)}
+	after.Vote(recovery.Vote{Changes: r.Decisions[len(r.Decisions)-1].Actions})
+	r.undone.AddBans(recovery.Baseline{Bans: after.Contradicted(nil)})
 }
 
 var errOtherRows = errors.New("the writes that the node shows do not lead to its digests")
@@ -82,8 +97,8 @@ func (f *Follower) Follow(ctx context.Context, before *founding.Anchor, mark Mar
 		result.shown.Shown = joinPolicyOf(s.Rows)
 		add := func(seqno synod.SeqNo, writes []majority.Write) error {
 			err := judge.Add(seqno, writes)
-			if s.Hardware && s.Rows != nil && slices.ContainsFunc(writes, isOfJoinPolicy) {
-				result.shown.See(joinPolicyOf(s.Rows), "")
+			if s.Hardware && s.Rows != nil {
+				result.see(seqno, writes, s.Rows)
 			}
 			return err
 		}

@@ -148,7 +148,7 @@ func (last visit) moveBaseline(b *recovery.Baseline, result Result, w *founding.
 	if last.Anchor == nil || result.Unread != nil || result.Findings == nil {
 		return
 	}
-	b.AddBans(result.undoneBans())
+	b.AddBans(result.HiddenBans())
 	was, is := last.Anchor.Tables, w.Anchor.Tables
 	follows := func(group string) bool {
 		written := state.LastWrite(w, group)

@@ -10,6 +10,7 @@ import (
 	"synod"
 	"synod/client"
 	"synod/internal/consortium/majority"
+	"synod/internal/consortium/recovery"
 	"synod/internal/member/changes"
 	"synod/internal/member/state"
 	"synod/internal/node/nodewire"
@@ -41,6 +42,7 @@ type observation struct {
 	feedErr   error              // why they could not be read
 	weakened  record             // has the alerts of the kind kindSecrecy
 	votes     *majority.Findings // only for a keeper; may be nil
+	hidden    recovery.Baseline  // see changes.Result.HiddenBans
 	// proposals describes the proposal of each transaction that last changed a rule.
 	proposals map[synod.SeqNo]string
 }

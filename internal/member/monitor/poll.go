@@ -14,6 +14,7 @@ import (
 	"synod/internal/base/hint"
 	"synod/internal/base/oldest"
 	"synod/internal/consortium/majority"
+	"synod/internal/consortium/recovery"
 	"synod/internal/member/ask"
 	"synod/internal/member/state"
 	"synod/internal/store/filelock"
@@ -39,6 +40,7 @@ type Monitor struct {
 	succession string            // see Outcome
 	notices    []Alert           // see Outcome
 	supported  []string          // see Outcome
+	hidden     recovery.Baseline // the bans that saveHidden has not saved yet
 	unsaved    *State            // of the last poll, if the directory lacks it
 	searched   majority.Searches // by CheckVotes, which stores nothing
 
@@ -134,6 +136,7 @@ func (m *Monitor) Poll(ctx context.Context) (Outcome, error) {
 	if anchorErr != nil && m.Keeper == nil { // a keeper must not take its own disk for a lost service
 		failure, anchorErr = anchorErr, nil
 	}
+	anchorErr = cmp.Or(m.saveHidden(ctx, state), anchorErr)
 	if failure == nil || ctx.Err() == nil {
 		m.noteResult(state, failure)
 	}
@@ -300,6 +303,7 @@ func (m *Monitor) follow(ctx context.Context, node *client.Service, stored *Stat
 		if m.Keeper != nil {
 			m.notices = slices.Concat(m.notices, now.outvoted(), now.weakened.Alerts)
 			m.supported = append(m.supported, now.supported()...)
+			m.hidden.AddBans(now.hidden)
 		}
 	}
 	stored.Baseline = &now.baseline
@@ -362,6 +366,18 @@ func (m *Monitor) followState(ctx context.Context) []string {
 		return []string{err.Error()} // a host could break just these requests
 	}
 	return nil
+}
+
+// saveHidden saves bans also during an alert, because no later poll reads their ballots again.
+func (m *Monitor) saveHidden(ctx context.Context, polled *State) error {
+	if len(m.hidden.Bans) == 0 {
+		return nil
+	}
+	err := m.StateDir.UpdateBaseline(ctx, polled.Baseline.Anchor.ServiceKey, func(b *recovery.Baseline) { b.Impose(m.hidden) })
+	if err == nil {
+		m.hidden = recovery.Baseline{}
+	}
+	return err
 }
 
 // saveAnchor saves the anchor for the recovery commands.

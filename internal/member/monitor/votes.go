@@ -29,6 +29,7 @@ func (s *service) readVotes(ctx context.Context, cl *client.Client, before *base
 	result := follower.Follow(limited, before.anchor(), from.Votes, now.watch, others...)
 	now.votes, now.feedErr = result.Findings, result.Unread
 	now.Votes, now.JoinPolicy = result.Mark, result.JoinPolicy
+	now.hidden = result.HiddenBans()
 	if now.votes != nil {
 		now.writes = now.votes.Writes
 	}
