@@ -12,6 +12,7 @@ import (
 	"synod/internal/base/hint"
 	"synod/internal/cli/command"
 	"synod/internal/consortium/recovery"
+	"synod/internal/member/changes"
 	"synod/internal/member/keeper"
 	"synod/internal/member/state"
 	"synod/internal/store/founding"
@@ -31,7 +32,7 @@ func awaitKeepers(ctx context.Context, env *command.Env, cl *client.Client, id s
 	if isVirtual(ctx, env.State(), cl, key) {
 		return
 	}
-	c := keeper.AwaitVote(ctx, cl, id, voters)
+	c := keeper.AwaitVote(ctx, cl, changes.Supported{ID: id, Text: body}, voters)
 	for _, member := range voters {
 		switch {
 		case slices.Contains(c.Confirmed, member):

@@ -54,7 +54,7 @@ type Report struct {
 	// Holds is the newest transaction that the keeper demands of a recovery, and Tables the digests that it demands.
 	Holds  synod.TxID       `json:"holds,omitzero"`
 	Tables founding.Digests `json:"tables"`
-	// Votes has the proposals for which it has saved its member's yes: those that are open, or have passed lately.
+	// Votes has a digest of each proposal for which it has saved its member's yes: those that are open, or have passed lately.
 	Votes []string `json:"votes,omitempty"`
 	// Signed is the last succession that it has signed, if any.
 	Signed Succession `json:"signed,omitzero"`

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"synod/client"
+	clicommand "synod/internal/cli/command"
 	"synod/internal/consortium/recovery"
 	"synod/internal/crypto/attest"
 	"synod/internal/lab/testkit"
@@ -65,5 +66,19 @@ func TestPassedBanCountsWithoutItsRows(t *testing.T) {
 		if !slices.ContainsFunc(got, isOfFirmware) {
 			t.Errorf("%s has the bans %q, want that of the firmware. The status is:\n%s", who, got, out.text)
 		}
+	}
+}
+
+// The host shows a keeper its member's ballot, but not the signed text of the proposal.
+func TestKeeperConfirmsNoVoteWhoseTextItLacks(t *testing.T) {
+	r, ban := beforeABan(t, usual{setUpKeepers{}}, keepersPoll{[]int{0}})
+	member, id := r.current.members[0], strings.Repeat("ab", 32)
+	r.invent(client.ChangedValue{Map: tables.Proposals, Key: []byte(id), Value: ban}, jsonRow(tables.ProposalsInfo, id, r.infoOf(r.operatorProposes(ban))))
+	r.invent(r.yesOf(member, id))
+	testkit.Must(r.keepers[0].Round(r.ctx))
+
+	out := r.command(member, r.current, "proposal", "vote", id)
+	if out.code != clicommand.ExitUnverified || !strings.Contains(out.text, "no keeper has confirmed it") {
+		t.Errorf("the keeper has the bans %q, and the vote has exit code %d:\n%s", r.bansIn(r.keepers[0].options.Dir), out.code, out.text)
 	}
 }

@@ -20,15 +20,13 @@ func (k *Keeper) noteBans(ctx context.Context, cl *client.Client, state *monitor
 	}
 	if k.votesSeenAt != state.Baseline.Votes.Digest { // that file has the whole application
 		supported, err := state.Baseline.Votes.Supported(k.options.Dir)
-		var open []string
 		for _, p := range supported {
 			err = errors.Join(err, own.SaveBans(ctx, cl, p.ID, p.Text))
-			open = append(open, p.ID)
 		}
 		if err != nil {
 			return errors.Join(errRecords, err)
 		}
-		k.votesSeenAt, k.open = state.Baseline.Votes.Digest, open
+		k.votesSeenAt, k.open = state.Baseline.Votes.Digest, voteDigests(supported)
 	}
 	seen, err := own.Seen(anchor.ServiceKey)
 	if err != nil {

@@ -2,14 +2,18 @@ package keeper
 
 import (
 	"context"
+	"encoding/json"
 	"slices"
 	"time"
 
 	"synod"
 	"synod/client"
 	"synod/internal/base/ctxtime"
+	"synod/internal/base/sha256hex"
 	"synod/internal/consortium/delegation"
+	"synod/internal/consortium/majority"
 	"synod/internal/govwire"
+	"synod/internal/member/changes"
 )
 
 const (
@@ -21,9 +25,25 @@ const (
 // Confirmation says whose keepers have signed a report that names a vote. It leaves out members without a keeper.
 type Confirmation struct{ Confirmed, Missing []synod.MemberID }
 
+// voteDigest names a proposal with its actions. A ballot has only the ID, so a host could show the keeper another text, or none.
+func voteDigest(p changes.Supported) string {
+	actions, _ := json.Marshal(majority.ActionsOf(p.Text, nil)) // they are decoded JSON
+	return sha256hex.Sum(append([]byte(p.ID), actions...))
+}
+
+func voteDigests(proposals []changes.Supported) []string {
+	var digests []string
+	for _, p := range proposals {
+		if p.Text != nil {
+			digests = append(digests, voteDigest(p))
+		}
+	}
+	return digests
+}
+
 // AwaitVote waits until the keepers of some members have saved the members' yes to a proposal. A host can keep the vote
 // from a keeper, and fail each request. So all members count as missing until a response says otherwise.
-func AwaitVote(ctx context.Context, cl *client.Client, proposal string, members []synod.MemberID) Confirmation {
+func AwaitVote(ctx context.Context, cl *client.Client, proposal changes.Supported, members []synod.MemberID) Confirmation {
 	ctx, cancel := context.WithTimeout(ctx, ConfirmTimeout)
 	defer cancel()
 	deadline, _ := ctx.Deadline()
@@ -32,7 +52,7 @@ func AwaitVote(ctx context.Context, cl *client.Client, proposal string, members 
 		mayCome := true
 		keepers, err := keepersOf(ctx, cl, members)
 		if err == nil {
-			result, mayCome = confirmationBy(keepers, proposal, deadline)
+			result, mayCome = confirmationBy(keepers, voteDigest(proposal), deadline)
 		}
 		if !mayCome {
 			return result
@@ -59,9 +79,9 @@ func keepersOf(ctx context.Context, cl *client.Client, members []synod.MemberID)
 }
 
 // confirmationBy also reports whether a missing keeper may report again before the deadline.
-func confirmationBy(keepers []delegation.Keeper, proposal string, deadline time.Time) (c Confirmation, mayCome bool) {
+func confirmationBy(keepers []delegation.Keeper, digest string, deadline time.Time) (c Confirmation, mayCome bool) {
 	for _, k := range keepers {
-		if slices.Contains(k.Votes, proposal) {
+		if slices.Contains(k.Votes, digest) {
 			c.Confirmed = append(c.Confirmed, k.Member)
 			continue
 		}

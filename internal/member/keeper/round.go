@@ -46,7 +46,7 @@ type Keeper struct {
 	helperTested time.Time // see testHelper
 	hostsSeenAt  string    // the digest of the members when noteHosts last asked
 	votesSeenAt  string    // the digest of the votes when noteBans last read them
-	// The proposals with the member's yes that are saved: those that are open, and the last that have passed, newest first.
+	// The voteDigests of the saved proposals with the member's yes: those that are open, and the last that have passed, newest first.
 	open, passed []string
 
 	signed *delegation.Succession // the result of lastSigned, or nil if the record may have changed since
@@ -196,7 +196,7 @@ func (k *Keeper) Round(ctx context.Context) (Outcome, error) {
 		out.take(unsaved)
 		out.take(errDisk)
 	} else {
-		k.passed = slices.Concat(poll.Supported, k.passed[:min(len(k.passed), delegation.VotesMax/4)])
+		k.passed = slices.Concat(voteDigests(poll.Supported), k.passed[:min(len(k.passed), delegation.VotesMax/4)])
 	}
 	out.take(k.rereadTrustFile(poll.State))
 	alerts := poll.Blocking()

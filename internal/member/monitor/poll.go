@@ -16,6 +16,7 @@ import (
 	"synod/internal/consortium/majority"
 	"synod/internal/consortium/recovery"
 	"synod/internal/member/ask"
+	"synod/internal/member/changes"
 	"synod/internal/member/state"
 	"synod/internal/store/filelock"
 	"synod/internal/store/founding"
@@ -37,12 +38,12 @@ type Monitor struct {
 
 	node       *client.Service // the last node that has proven the history, or nil
 	polls      int
-	succession string            // see Outcome
-	notices    []Alert           // see Outcome
-	supported  []string          // see Outcome
-	hidden     recovery.Baseline // the bans that saveHidden has not saved yet
-	unsaved    *State            // of the last poll, if the directory lacks it
-	searched   majority.Searches // by CheckVotes, which stores nothing
+	succession string              // see Outcome
+	notices    []Alert             // see Outcome
+	supported  []changes.Supported // see Outcome
+	hidden     recovery.Baseline   // the bans that saveHidden has not saved yet
+	unsaved    *State              // of the last poll, if the directory lacks it
+	searched   majority.Searches   // by CheckVotes, which stores nothing
 
 	// hasFollowed is set once a node has proven the history to this process. From then on, the monitor asks for
 	// no version, because a node that calls itself too old would end the monitor.
@@ -100,7 +101,7 @@ type Outcome struct {
 	// Notices has what a keeper has followed in this poll without its member. They stop nothing.
 	Notices []Alert
 	// Supported has the proposals that have passed since the last poll with the yes of a keeper's member.
-	Supported []string
+	Supported []changes.Supported
 	Warnings  []string // about the policy and the trusted state
 }
 

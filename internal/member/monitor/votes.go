@@ -78,17 +78,17 @@ func (now *observation) outvoted() []Alert {
 }
 
 // supported returns the proposals that have passed with the member.
-func (now *observation) supported() []string {
+func (now *observation) supported() []changes.Supported {
 	if now.votes == nil {
 		return nil
 	}
-	var ids []string
+	var all []changes.Supported
 	for _, d := range now.votes.Decisions {
 		if d.Supported {
-			ids = append(ids, d.Proposal)
+			all = append(all, changes.Supported{ID: d.Proposal, Text: d.Text})
 		}
 	}
-	return ids
+	return all
 }
 
 // ErrNoConsent says that a change would raise an alert.
