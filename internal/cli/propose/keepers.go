@@ -32,6 +32,12 @@ func awaitKeepers(ctx context.Context, env *command.Env, cl *client.Client, id s
 	if isVirtual(ctx, env.State(), cl, key) {
 		return
 	}
+	if body == nil {
+		err := env.State().SaveUnreadVote(context.WithoutCancel(ctx), key, id) // the host may have used up the time
+		if err != nil {
+			command.Warn(env, voteNotSaved, err)
+		}
+	}
 	c := keeper.AwaitVote(ctx, cl, changes.Supported{ID: id, Text: body}, voters)
 	for _, member := range voters {
 		switch {

@@ -143,7 +143,7 @@ func (v *Votes) Cast(ctx context.Context, m *client.Member, id, ballot string) (
 		v.voters = append(v.voters, m.ID())
 	}
 	if err == nil && v.unfetched != nil {
-		v.warn(voteNotSaved, v.unfetched)
+		v.warn("the node has not shown the proposal's text, so this machine does not know what your vote bans or removes: %v", v.unfetched)
 	}
 	return p, err
 }

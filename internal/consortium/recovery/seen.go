@@ -220,6 +220,6 @@ type Vote struct {
 	Service string `json:"service,omitempty"`
 	// Changes has the removals and the changes of the join policy, with their arguments.
 	Changes []majority.Action `json:"changes,omitempty"`
-	// Unread says that the proposal withdraws a release whose code the member could not read.
+	// Unread says that the proposal withdraws a release whose code the member could not read, or that the node has withheld its text.
 	Unread bool `json:"unread,omitempty"`
 }

@@ -82,3 +82,18 @@ func TestKeeperConfirmsNoVoteWhoseTextItLacks(t *testing.T) {
 		t.Errorf("the keeper has the bans %q, and the vote has exit code %d:\n%s", r.bansIn(r.keepers[0].options.Dir), out.code, out.text)
 	}
 }
+
+// The host fails the request for the text of a ban, takes the member's yes, and recovers on the banned firmware.
+func TestVoteWithoutItsTextIsNamedInARecovery(t *testing.T) {
+	r, ban := beforeABan(t)
+	member, id := r.current.members[0], r.operatorProposes(ban)
+	r.failing = hamper{Path: "/actions"}
+	testkit.NoError(t, r.command(member, r.current, "proposal", "vote", id).err())
+	r.failing = hamper{}
+
+	s := testkit.Must(r.recoverOn(oldFirmware, *r.backupOf(r.current)))
+	out := r.command(member, s, "recovery", "approve", "--no-wait")
+	if out.err() == nil || !strings.Contains(out.text, "proposal "+id[:12]) {
+		t.Errorf("got exit code %d, want a question that names the proposal:\n%s", out.code, out.text)
+	}
+}

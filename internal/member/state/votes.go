@@ -42,6 +42,17 @@ func (d Dir) SaveVote(ctx context.Context, cl *client.Client, id string, proposa
 	})
 }
 
+// SaveUnreadVote remembers a yes for a proposal whose text the node has withheld. On hardware, that may be a ban.
+func (d Dir) SaveUnreadVote(ctx context.Context, key, id string) error {
+	return d.UpdateBaseline(ctx, key, func(b *recovery.Baseline) {
+		if b.IsKnown() {
+			voted := b.Voted // stays, so that the text still counts if the member repeats its vote
+			b.Vote(recovery.Vote{Proposal: id, Unread: true})
+			b.Voted = voted
+		}
+	})
+}
+
 // SaveBans is the part of SaveVote that a keeper needs.
 func (d Dir) SaveBans(ctx context.Context, cl *client.Client, id string, proposal []byte) error {
 	key, err := keyOf(cl.ServiceCertificate())
