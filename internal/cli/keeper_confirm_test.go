@@ -61,3 +61,19 @@ func TestVoteForABanSucceedsOnlyIfTheKeeperConfirmsIt(t *testing.T) {
 		t.Errorf("a vote without a ban: got exit code %d and\n%s", code, out)
 	}
 }
+
+// The list of members is the service's word. Here it is true, because the member has revoked the keeper on another machine.
+func TestServiceCannotDenyAKeeperThatThisMachineHasSetUp(t *testing.T) {
+	s := newApart(t)
+	s.does("m0", "keeper setup --as m0 --dir k0 --timeout 1m --interval 10m --wait 0s")
+	s.does("m1", "keeper revoke --as m0")
+	out, code := s.on("m0", "proposal create --vote --as m0 --action "+raiseFirmware)
+	if !isOnlyUnconfirmed(out, code) || !strings.Contains(out, "synod keeper revoke") {
+		t.Errorf("got exit code %d and\n%s\nwant 3, and the way out", code, out)
+	}
+	s.does("m0", "keeper revoke --as m0")
+	out, code = s.on("m0", "proposal create --vote --as m0 --action "+chips(1))
+	if code != 0 {
+		t.Errorf("after the revocation: got exit code %d and\n%s", code, out)
+	}
+}

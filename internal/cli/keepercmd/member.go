@@ -118,11 +118,20 @@ func (m *memberCommand) revoke(ctx context.Context, cmd *cobra.Command, cl *clie
 	}
 	if member == nil {
 		m.say("%s", ifStolen)
-		return m.writeRequest(ctx, cmd, cl, nil)
+		err = m.writeRequest(ctx, cmd, cl, nil)
+	} else {
+		_, err = member.SetKeeper(ctx, nil)
 	}
-	_, err = member.SetKeeper(ctx, nil)
 	if err != nil {
 		return err
+	}
+	key, _ := client.ServiceIDOf(cl.ServiceCertificate()) // the connection has read it
+	err = m.env.State().NoteRevocation(id, key)
+	if err != nil {
+		command.Warn(m.env, "your votes for bans on this machine still expect the keeper: %v", err)
+	}
+	if member == nil {
+		return nil
 	}
 	err = m.printer.Line(map[string]any{"member_id": id, "revoked": true},
 		"member %s has no keeper now: stop the keeper, and delete its directory", command.ShortID(string(id)))

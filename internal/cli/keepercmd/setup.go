@@ -120,7 +120,7 @@ func (s *setupCommand) run(cmd *cobra.Command) error {
 		s.say("sign this digest, send the request with synod proposal submit, and then repeat this command")
 		return s.writeRequest(ctx, cmd, cl, out.Unsigned)
 	}
-	err = s.env.State().NoteKeeperAnchors(plan.ID, filepath.Dir(keeper.AnchorFile(s.options.Dir, out.First)))
+	err = s.env.State().NoteKeeperAnchors(plan.ID, out.First.Poll.Baseline.Anchor.ServiceKey, filepath.Dir(keeper.AnchorFile(s.options.Dir, out.First)))
 	if err != nil {
 		command.Warn(s.env, "the path of the keeper's directory was not saved, so pass the keeper's file of the service to synod recovery approve with --anchor: %s", err)
 	}

@@ -43,7 +43,11 @@ func awaitKeepers(ctx context.Context, env *command.Env, cl *client.Client, id s
 		switch {
 		case slices.Contains(c.Confirmed, member):
 			_, _ = fmt.Fprintf(env.Stderr, "the keeper of member %s has confirmed your vote\n", command.ShortID(string(member)))
-		case !slices.Contains(c.Missing, member): // only the member can tell whether that is true
+		case slices.Contains(c.Missing, member):
+		case env.State().HasKeeper(member, key):
+			c.Missing = append(c.Missing, member)
+			command.Warn(env, "the service lists no keeper of member %s, but this machine has set one up. If you have revoked it elsewhere, also run synod keeper revoke here", command.ShortID(string(member)))
+		default: // only the member can tell whether that is true
 			_, _ = fmt.Fprintf(env.Stderr, "the service lists no keeper of member %s, so none has confirmed your vote\n", command.ShortID(string(member)))
 		}
 	}
