@@ -47,9 +47,7 @@ func (g *gov) resolve(c *app.Context, p *proposal, constitution script, fresh sy
 	if err != nil {
 		return err
 	}
-	if state == tables.ProposalOpen && endsSuspension(c.Tx(), p, votes) {
-		state = tables.ProposalRejected
-	}
+	state = resolveSuspension(c.Tx(), p, votes, state)
 	p.info.State, p.failures = state, failures
 	if state == tables.ProposalOpen {
 		return nil

@@ -45,17 +45,18 @@ func removedBy(body []byte) map[string][]string {
 	actions, _ := tables.ProposedActions(body) // a constitution may define another format
 	removed := map[string][]string{}
 	for _, a := range actions {
-		var args struct {
-			User  string   `json:"user_id"`
-			Roles []string `json:"roles"`
-		}
-		err := json.Unmarshal(a.Args, &args)
+		var args map[string]json.RawMessage // a struct would also match "USER_ID", which a constitution ignores
+		var user string
+		var roles []string
+		_ = json.Unmarshal(a.Args, &args) // the user then stays ""
+		_ = json.Unmarshal(args["user_id"], &user)
+		err := json.Unmarshal(args["roles"], &roles)
 		switch {
-		case err != nil || args.User == "":
+		case user == "":
 		case a.Name == "remove_user":
-			removed[holders.UserKey(args.User)] = nil
-		case a.Name == "set_ledger_user":
-			removed[holders.RolesKey(args.User)] = args.Roles
+			removed[holders.UserKey(user)] = nil
+		case a.Name == "set_ledger_user" && err == nil:
+			removed[holders.RolesKey(user)] = roles
 		}
 	}
 	return removed
@@ -134,11 +135,12 @@ func voters(tx app.Tx) map[string]bool {
 	return all
 }
 
-// endsSuspension reports whether a majority is against a proposal that suspends users. Most constitutions never reject one.
-func endsSuspension(tx app.Tx, p *proposal, votes []vote) bool {
+// resolveSuspension corrects the constitution's result for a proposal that suspends users. Most constitutions never
+// reject one. Others do so for a single ballot, which may be that of a member who has returned with the restore.
+func resolveSuspension(tx app.Tx, p *proposal, votes []vote, state tables.ProposalState) tables.ProposalState {
 	all, _ := readSuspensions(tx) // an unreadable row suspends nobody
-	if !all.has(func(s holders.Suspension) bool { return s.Proposal == p.id }) {
-		return false
+	if state == tables.ProposalAccepted || !all.has(func(s holders.Suspension) bool { return s.Proposal == p.id }) {
+		return state
 	}
 	count, against := 0, 0
 	for id, hasVote := range voters(tx) {
@@ -149,7 +151,13 @@ func endsSuspension(tx app.Tx, p *proposal, votes []vote) bool {
 			against++
 		}
 	}
-	return against*2 > count
+	switch {
+	case against*2 > count:
+		return tables.ProposalRejected
+	case against*2 < count && len(p.info.Ballots) > 0: // before any ballot, the constitution has refused the proposer
+		return tables.ProposalOpen
+	}
+	return state
 }
 
 // guardSuspensions returns the step that follows an accepted proposal. Many actions drop all other proposals, also some
@@ -170,10 +178,15 @@ func guardSuspensions(tx app.Tx, accepted *proposal) (after func() error) {
 		}
 	}
 	constitution, _ := tx.Get(tables.Constitution, tables.UnitKey())
+	before := voters(tx)
 	return func() (err error) {
 		now, _ := tx.Get(tables.Constitution, tables.UnitKey())
+		left := voters(tx)
+		// Only a new ballot makes a node count again, and those who have voted could send none.
+		hasLostVoter := slices.ContainsFunc(sortedKeys(before), func(id string) bool { return before[id] && !left[id] })
+		keepsBallots := slices.Equal(constitution, now) && !hasLostVoter
 		for _, id := range sortedKeys(isNeeded) {
-			err = errors.Join(err, settleSuspension(tx, id, isNeeded[id], slices.Equal(constitution, now)))
+			err = errors.Join(err, settleSuspension(tx, id, isNeeded[id], keepsBallots))
 		}
 		for _, key := range sortedKeys(decided) {
 			if all[key] != nil && !slices.ContainsFunc(all[key], func(s holders.Suspension) bool { return !includes(s.Keeps, decided[key]) }) {
