@@ -3,10 +3,12 @@ package node_test
 import (
 	"crypto/sha256"
 	"fmt"
+	"strings"
 	"testing"
 
 	"synod"
 	"synod/client"
+	"synod/internal/base/holders"
 	"synod/internal/lab/testkit"
 	"synod/internal/lab/testkit/tier"
 	"synod/internal/store/founding"
@@ -38,6 +40,49 @@ func TestRecoveryOnHardwareDropsOpenProposals(t *testing.T) {
 	if got, err := s.member(0).Vote(t.Context(), p.ID, client.BallotAgainst); err == nil {
 		t.Errorf("one true ballot, against: got state %s, want an error", got.State)
 	}
+}
+
+// No digest covers these rows. With them, a former primary could tell a member that it has suspended a user already,
+// or keep it from doing so.
+func TestRecoveryOnHardwareForgetsSuspensions(t *testing.T) {
+	tier.Check(t)
+	t.Parallel()
+	old := openOn(t, allowedGuest(t))
+	user := strings.Repeat("a", 64)
+	testkit.NoError(t, old.RogueWrite(func(tx *kv.Tx) error {
+		tx.Put(tables.Suspensions, []byte(holders.UserKey(user)), []byte("{}"))
+		return nil
+	}))
+	old.allCommitted()
+	s := old.recover(false)
+	s.governed()
+	_, err := s.member(0).Propose(t.Context(), []byte(`{"suspend":true,"actions":[{"name":"remove_user","args":{"user_id":"`+user+`"}}]}`))
+	testkit.NoError(t, err)
+	s.reopen()
+	tx := s.Store().Begin()
+	suspensions := holders.InForce(tx, holders.UserKey(user))
+	tx.Release()
+	if len(suspensions) != 1 {
+		t.Errorf("got %d suspensions, want the member's", len(suspensions))
+	}
+}
+
+func TestAuditAcceptsForgottenSuspensions(t *testing.T) {
+	tier.Check(t)
+	t.Parallel()
+	first := openOn(t, allowedGuest(t))
+	first.allCommitted()
+	second := first.recover(false)
+	second.governed()
+	_, err := second.member(0).Propose(t.Context(), []byte(`{"suspend":true,"actions":[{"name":"remove_user","args":{"user_id":"`+strings.Repeat("a", 64)+`"}}]}`))
+	testkit.NoError(t, err)
+	second.reopen()
+	second.allCommitted()
+	s := second.recover(false)
+	s.reopen()
+	s.allCommitted()
+	testkit.NoError(t, s.stop())
+	s.wantAudit(s.dir)
 }
 
 // Nodes write these rows without a signed request, so no audit shows that a former primary has made them up.

@@ -77,6 +77,7 @@ var afterRecovery = map[string]string{
 	tables.PreviousServiceRoot:     replacedByRecovery,
 	tables.CCFSigningIdentities:    replacedByRecovery,
 	tables.ProposalsInfo:           replacedByRecovery,
+	tables.Suspensions:             replacedByRecovery,
 	tables.Signatures:              replacedByRecovery,
 	tables.COSESignatures:          replacedByRecovery,
 	tables.Tree:                    replacedByRecovery,

@@ -140,7 +140,7 @@ func dropAliases(row map[string]json.RawMessage) bool {
 }
 
 // dropUnchecked ends what a former primary can have made up, and the founding statement does not show to
-// members: open proposals with their ballots, fetched token keys, and accepted statements about code.
+// members: open proposals with their ballots and suspensions, fetched token keys, and accepted statements about code.
 // Each could give it the data or the keys of the recovered service. A resume keeps the key, and so these.
 func (f *Founder) dropUnchecked(tx *kv.Tx) error {
 	if !f.gate.OnHardware() || f.recovery.Previous.resumed {
@@ -149,6 +149,7 @@ func (f *Founder) dropUnchecked(tx *kv.Tx) error {
 	if err := gov.DropOpen(tx); err != nil {
 		return err
 	}
+	tx.Clear(tables.Suspensions)
 	for _, table := range founding.TokenKeyLists {
 		for _, w := range rowsOf(tx, table) {
 			if kept := founding.WithoutFetchedKeys(tx, w.Value); kept == nil {

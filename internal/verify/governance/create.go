@@ -100,7 +100,7 @@ func (t *transaction) create() {
 }
 
 // dropsUnchecked reports whether the writes to a table are those with which a recovery on hardware drops
-// open proposals, fetched token keys and accepted statements.
+// open proposals, suspensions, fetched token keys and accepted statements.
 func (t *transaction) dropsUnchecked(m kv.MapWrites) bool {
 	switch m.Name {
 	case tables.ProposalsInfo:
@@ -112,7 +112,7 @@ func (t *transaction) dropsUnchecked(m kv.MapWrites) bool {
 	case tables.JWTSigningKeys, tables.JWTSigningCerts:
 		return t.refreshedKeys(m.Name)
 	}
-	return m.Name == tables.NodeStatements && len(m.Writes) == 0
+	return (m.Name == tables.NodeStatements || m.Name == tables.Suspensions) && len(m.Writes) == 0
 }
 
 // firstMembers checks the first members of a service. None of them may be active yet.
