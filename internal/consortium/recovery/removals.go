@@ -213,7 +213,8 @@ func (b *Baseline) actionFor(r Return, list *holders.List) majority.Action {
 	if b.Access != nil && b.Access.Holders != nil {
 		seen = b.Access.Holders.Ledger[first.Value]
 	}
-	roles := holders.Common(holders.Without(user.Roles, r.roles()), seen.Roles)
+	had := slices.Concat(seen.Roles, r.roles()) // a removed role includes the weaker ones, which may have stayed
+	roles := holders.Common(holders.Without(user.Roles, r.roles()), had)
 	args := object{"user_id": first.Value, "roles": roles}
 	tenant := cmp.Or(seen.Tenant, user.Tenant)
 	if tenant != "" && len(roles) > 0 {

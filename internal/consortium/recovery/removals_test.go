@@ -49,3 +49,15 @@ func TestANodeGetsNoVoteForARole(t *testing.T) {
 		t.Errorf("the proposal leaves %s, want [Reader]", got)
 	}
 }
+
+// A service with many users shows no list, and a host can leave it out.
+func TestDemotedUserKeepsItsWeakerRoleWithoutAList(t *testing.T) {
+	var b Baseline
+	b.SeeAccess(&founding.Watch{})
+	b.SeeRoles("u", []string{"Contributor"}, []string{"Reader"})
+	restored := &holders.List{Ledger: map[string]holders.LedgerUser{"u": {Roles: []string{"Administrator"}}}}
+	got := fmt.Sprint(b.returnsIn(restored)[0].Action.Args["roles"])
+	if got != "[Reader]" {
+		t.Errorf("the proposal leaves %s, want [Reader]", got)
+	}
+}
