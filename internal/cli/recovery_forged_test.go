@@ -115,6 +115,18 @@ func TestCopyLiftsNoBanOfTheOriginal(t *testing.T) {
 	}
 }
 
+// A host that poses as the service can show a second release with the same code, so that the withdrawal seems to ban nothing.
+func TestWithdrawalThatTheServiceEmptiesIsADoubt(t *testing.T) {
+	s := newApart(t)
+	s.pass(approveFaulty)
+	s.writeTrustFile("both.json")
+	s.allLook()
+	s.pass(strings.Replace(approveFaulty, "release=faulty", "release=twin", 1))
+	id := s.propose("m2", "withdraw_release --arg release=faulty")
+	f := s.forge("A", 1, 'b', func(*founding.Statement, *founding.Answer) {})
+	f.stopsWith("m2", "you have voted to ban the code that proposal "+id[:12]+" withdraws")
+}
+
 // The host drops the request with which a vote looks up the code of a release, and has broken into that code.
 func TestWithdrawalBindsDespiteAFailedRequest(t *testing.T) {
 	s := newApart(t)

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"net/http"
+	"reflect"
 	"slices"
 	"strings"
 
@@ -63,7 +64,7 @@ func (d Dir) SaveBans(ctx context.Context, cl *client.Client, id string, proposa
 }
 
 func (d Dir) saveBans(ctx context.Context, cl *client.Client, key, id string, proposal []byte) (*recovery.Vote, error) {
-	cast := recovery.VoteFor(strings.ToLower(id), proposal, d.settings(ctx, cl, key, proposal))
+	cast := d.voteFor(ctx, cl, key, strings.ToLower(id), proposal)
 	if cast == nil {
 		return nil, nil
 	}
@@ -82,24 +83,31 @@ func (d Dir) Readmitted(cl *client.Client, proposal []byte) []recovery.Ban {
 	return append(b.Readmits(*cast), removals...)
 }
 
-// settings returns the rows that say which code a withdrawn release has. If the node does not show them, it returns the anchor's.
-func (d Dir) settings(ctx context.Context, cl *client.Client, key string, proposal []byte) majority.Rows {
+// voteFor also finds out which code a withdrawn release has. That is the service's word, which a host could change just for
+// this vote. So the vote is a doubt of its own if the node and the anchor disagree, or if neither knows the release.
+func (d Dir) voteFor(ctx context.Context, cl *client.Client, key, id string, proposal []byte) *recovery.Vote {
 	isWithdrawal := func(a majority.Action) bool { return a.WithdrawsUnknown(nil) }
 	if !slices.ContainsFunc(majority.ActionsOf(proposal, nil), isWithdrawal) {
-		return nil
+		return recovery.VoteFor(id, proposal, nil)
 	}
+	saved := majority.Rows{}
+	anchor, _ := d.Anchor(key) // the review reports a damaged one
+	if anchor != nil {
+		saved.Add(founding.GroupSettings, d.Rows(founding.GroupSettings, anchor.Tables.Rules))
+	}
+	known := recovery.VoteFor(id, proposal, saved)
 	ctx, cancel := withPartOfTime(ctx, patience)
 	defer cancel()
 	_, rows, err := readRows(ctx, cl, founding.GroupSettings)
-	if err == nil {
-		return rows
+	if err != nil {
+		return known
 	}
-	rows = majority.Rows{}
-	anchor, _ := d.Anchor(key) // without rows, the vote is a doubt of its own
-	if anchor != nil {
-		rows.Add(founding.GroupSettings, d.Rows(founding.GroupSettings, anchor.Tables.Rules))
+	cast := recovery.VoteFor(id, proposal, rows)
+	isSpared := func(removal majority.Action) bool {
+		return !slices.ContainsFunc(cast.Changes, func(a majority.Action) bool { return reflect.DeepEqual(a, removal) })
 	}
-	return rows
+	cast.Unread = cast.Unread || slices.ContainsFunc(known.Changes, isSpared)
+	return cast
 }
 
 // inherit copies from an earlier key, which keeps its votes: this one may be a copy.
