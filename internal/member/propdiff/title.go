@@ -90,12 +90,17 @@ func (d Described) Title(body []byte, names map[string]string) string {
 	title := d.sentence(actions[first], names)
 	switch more := len(actions) - 1; more {
 	case 0:
-		return title
 	case 1:
-		return title + ", and 1 more change"
+		title += ", and 1 more change"
 	default:
-		return fmt.Sprintf("%s, and %d more changes", title, more)
+		title += fmt.Sprintf(", and %d more changes", more)
 	}
+	var fields map[string]json.RawMessage
+	_ = json.Unmarshal(body, &fields) // it has actions
+	if string(fields["suspend"]) == "true" {
+		title += " (the proposer says that a recovery has undone this; a rejection lets these users in)"
+	}
+	return title
 }
 
 // weights are the actions that a title names first, the weightiest last. Otherwise a harmless action

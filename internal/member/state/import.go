@@ -33,7 +33,7 @@ func ReadImport(file string) (*servicefile.File, error) {
 // Imported is what a device has of a key after an import.
 type Imported struct {
 	Key   string   `json:"service_key"`
-	Bans  []string `json:"bans"`            // the names of those in force
+	Bans  []string `json:"bans"`            // the names of those in force, with the removals
 	Votes int      `json:"undecided_votes"` // their number
 }
 
@@ -44,7 +44,7 @@ func (i Imported) String() string {
 }
 
 func (m *memory) imported() Imported {
-	return Imported{Key: m.Key, Bans: append([]string{}, recovery.Names(m.Baseline.InForce())...), Votes: len(m.Votes)}
+	return Imported{Key: m.Key, Bans: append([]string{}, recovery.Names(slices.Concat(m.Baseline.InForce(), m.Baseline.Removals()))...), Votes: len(m.Votes)}
 }
 
 // Import takes the member's file from another device. If it fails halfway, it can be repeated.
