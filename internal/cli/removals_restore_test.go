@@ -69,7 +69,10 @@ func (s apart) wantServed(dir, want string) {
 	roots.AppendCertsFromPEM(testkit.Must(os.ReadFile(dir + "/cert.pem")))
 	var got []string
 	for _, try := range [][4]string{
-		{"gone", "GET", "/app/secret"}, {"stays", "GET", "/app/secret"}, {"reader", "GET", ledgerRoute}, {"writer", "GET", ledgerRoute},
+		{"gone", "GET", "/app/secret"},
+		{"stays", "GET", "/app/secret"},
+		{"reader", "GET", ledgerRoute},
+		{"writer", "GET", ledgerRoute},
 		{"writer", "POST", "/app/transactions?api-version=" + wire.APIVersion, `{"contents":"more"}`},
 	} {
 		key := testkit.Must(tls.LoadX509KeyPair(try[0]+"_cert.pem", try[0]+"_privk.pem"))

@@ -43,9 +43,10 @@ func checkNewFiles(names ...string) error {
 	if len(names) == 0 {
 		return nil
 	}
-	err := wholefile.Create(names[0], nil, 0o600)
+	first, rest := names[0], names[1:] //nolint:gosec // the list is not empty
+	err := wholefile.Create(first, nil, 0o600)
 	if err != nil {
 		return err
 	}
-	return errors.Join(checkNewFiles(names[1:]...), wholefile.Remove(names[0]))
+	return errors.Join(checkNewFiles(rest...), wholefile.Remove(first))
 }

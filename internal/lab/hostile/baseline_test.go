@@ -75,50 +75,78 @@ var everybody = []int{0, 1, 2}
 var trialScenes = [][]trialMove{
 	// Members have tried out code in a copy.
 	0: {
-		pose{atCode, ballotsForACopy}, act{Members: []int{2}},
+		pose{atCode, ballotsForACopy},
+		act{Members: []int{2}},
 		attempt{Machine: faulty, Members: []int{2}},
-		pose{atFirmware, voteOfACopy}, act{Members: []int{1}, Signs: true},
+		pose{atFirmware, voteOfACopy},
+		act{Members: []int{1}, Signs: true},
 		attempt{Machine: oldFirmware, Members: []int{1}},
 	},
 	// The constitution demands all three members, and two have voted.
 	1: {
-		vote{demandAll, everybody}, act{Members: []int{2}},
-		pose{atCode, tooFewBallots}, act{Members: []int{2}},
+		vote{demandAll, everybody},
+		act{Members: []int{2}},
+		pose{atCode, tooFewBallots},
+		act{Members: []int{2}},
 		attempt{Machine: faulty, Members: []int{2}},
 	},
 	// A ledger has true ballots, and a user whom they have removed or never admitted. Then a restore brings the user back.
 	2: {
-		vote{addUser, []int{0, 1}}, vote{removeUser, []int{0, 1}}, act{Members: []int{2}},
+		vote{addUser, []int{0, 1}},
+		vote{removeUser, []int{0, 1}},
+		act{Members: []int{2}},
 		attempt{Machine: allowed, Forges: pose{atIntruder, noBallots}, Members: []int{2}},
 		attempt{Machine: allowed, Forges: pose{atUser, earlierBallots}, Members: []int{0}},
 		attempt{From: beforeProposal, Machine: allowed, Members: []int{1}},
 	},
 	// A write without a vote undoes a withdrawal. The first voter could not read the release, and member 2 only reads the ballots.
 	3: {
-		vote{approveRelease, []int{1, 2}}, hamper{Path: "rows=.*rules"}, act{Members: []int{0}}, vote{withdrawRelease, []int{0, 1}}, hamper{},
-		pose{atCode, noBallots}, act{Members: []int{2}},
+		vote{approveRelease, []int{1, 2}},
+		hamper{Path: "rows=.*rules"},
+		act{Members: []int{0}},
+		vote{withdrawRelease, []int{0, 1}},
+		hamper{},
+		pose{atCode, noBallots},
+		act{Members: []int{2}},
 		attempt{Machine: faulty, Members: []int{2, 0}},
 	},
 	// A keeper's member has voted for a withdrawal, and the host cuts off the deciding vote.
 	4: {
-		vote{approveRelease, []int{0, 1}}, usual{setUpKeepers{}}, vote{withdrawRelease, []int{0}}, keepersPoll{[]int{0}},
-		usual{restart{whole, faulty}}, usual{lead{Keepers: []int{0}, Signers: 1}},
+		vote{approveRelease, []int{0, 1}},
+		usual{setUpKeepers{}},
+		vote{withdrawRelease, []int{0}},
+		keepersPoll{[]int{0}},
+		usual{restart{whole, faulty}},
+		usual{lead{Keepers: []int{0}, Signers: 1}},
 	},
 	// A majority has allowed other firmware, and the service reboots on it. Two members have missed the result.
 	5: {vote{admitFirmware, []int{0, 1}}, attempt{Machine: oldFirmware, Members: everybody}},
 	// The open service shows a ban, and then replays the vote that has admitted the firmware.
 	6: {
-		vote{admitFirmware, []int{1, 2}}, vote{banFirmware, []int{0, 1}}, act{Members: []int{2}},
-		pose{atFirmware, earlierBallots}, act{Members: []int{2}, Signs: true},
+		vote{admitFirmware, []int{1, 2}},
+		vote{banFirmware, []int{0, 1}},
+		act{Members: []int{2}},
+		pose{atFirmware, earlierBallots},
+		act{Members: []int{2}, Signs: true},
 		attempt{Machine: oldFirmware, Members: []int{2, 0}},
 		attempt{Machine: allowed, Opened: true, Members: []int{2}},
 	},
 	// Keepers need no person after votes that they have polled. Then each exception stops one keeper.
 	7: {
-		usual{setUpKeepers{}}, vote{admitFirmware, []int{0, 1}}, vote{approveRelease, []int{1, 2}}, keepersPoll{everybody},
-		vote{withdrawRelease, []int{0, 1}}, vote{addUser, []int{2}}, keepersPoll{everybody}, keepersReopen{},
-		vote{banFirmware, []int{0}}, keepersPoll{everybody}, keepersReopen{},
-		vote{addUser, []int{1, 2}}, keepersPoll{[]int{0, 1}}, keepersReopen{},
+		usual{setUpKeepers{}},
+		vote{admitFirmware, []int{0, 1}},
+		vote{approveRelease, []int{1, 2}},
+		keepersPoll{everybody},
+		vote{withdrawRelease, []int{0, 1}},
+		vote{addUser, []int{2}},
+		keepersPoll{everybody},
+		keepersReopen{},
+		vote{banFirmware, []int{0}},
+		keepersPoll{everybody},
+		keepersReopen{},
+		vote{addUser, []int{1, 2}},
+		keepersPoll{[]int{0, 1}},
+		keepersReopen{},
 	},
 }
 

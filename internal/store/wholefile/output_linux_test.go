@@ -37,7 +37,7 @@ func wantContent(t *testing.T, f *os.File, want string) {
 func TestOutputReplacesALinksTargetAndKeepsItsMode(t *testing.T) {
 	t.Chdir(t.TempDir())
 	const mode = fs.FileMode(0o660)
-	check(t, MkdirAll("a/b/", 0o700), Create("a/file", []byte("earlier"), 0o600), os.Chmod("a/file", mode))
+	check(t, MkdirAll("a/b/", 0o700), Create("a/file", []byte("earlier"), 0o600), os.Chmod("a/file", mode)) //nolint:gosec // the test is about such modes
 	check(t, os.Symlink("a/b", "dir"), os.Symlink("../file", "dir/link"))
 	old := opened(t, "a/file")
 	check(t, Output("dir/link", []byte("new"), 0o644))

@@ -94,7 +94,7 @@ func (s namedStore) Open() (backup.Store, error) {
 	if err != nil {
 		return nil, errors.New("invalid address of a backup store in the configuration") // the error would have the address
 	}
-	return s.policy.Open(u.JoinPath(s.directory).String())
+	return s.policy.Open(u.JoinPath(s.directory).String()) //nolint:gosec // a namespace has no dot and no slash
 }
 
 // Put implements backup.Store.
@@ -182,7 +182,7 @@ func (s namedStore) String() string {
 	address, _ := addressKeys(s.address)
 	address, _ = SplitAddress(address)
 	if u, err := url.Parse(address); err == nil && s.directory != "" {
-		address = u.JoinPath(s.directory).String()
+		address = u.JoinPath(s.directory).String() //nolint:gosec // it is only shown
 	}
 	return address
 }

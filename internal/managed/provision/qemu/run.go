@@ -37,7 +37,7 @@ func Run(configFile string) int {
 	defer release()
 	code, err := run(ctx, filepath.Dir(configFile))
 	if err != nil {
-		slog.New(logfmt.New(os.Stdout, logfmt.Options{})).LogAttrs(ctx, logfmt.LevelFatal, driver.ShortLine(err.Error()))
+		slog.New(logfmt.New(os.Stdout, logfmt.Options{})).LogAttrs(ctx, logfmt.LevelFatal, driver.ShortLine(err.Error())) //nolint:gosec // it is one line
 		return cmp.Or(code, 1)
 	}
 	return code
