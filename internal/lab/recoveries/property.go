@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"synod"
+	"synod/internal/base/holders"
 	"synod/internal/base/sha256hex"
 	"synod/internal/consortium/delegation"
 	"synod/internal/consortium/recovery"
@@ -93,10 +94,13 @@ var changes = map[string]change{
 		a.Earlier = slices.Insert(a.Earlier, 0, newFounder(false, keyX, keyA, 2).row())
 	}),
 	"Answer.Anchor": ofAnswer(doubtful, func(a *founding.Answer) { a.Anchor = &founding.Anchor{Tables: digests()} }),
-	"Answer.Rows":   ofAnswer(harmless, func(a *founding.Answer) { a.Rows = []founding.Row{{Table: tables.UserCerts}} }),
+	"Answer.Rows and Answer.Holders": ofAnswer(harmless, func(a *founding.Answer) {
+		a.Rows, a.Holders = []founding.Row{{Table: tables.UserCerts}}, &holders.List{Users: []string{"x"}}
+	}),
 
 	"Offer.Key": ofOffer(doubtful, func(o *recovery.Offer) { o.Key = keyY }),
-	"Offer.Messages": ofOffer(harmless, func(o *recovery.Offer) {
+	"Offer.Messages and Offer.Holders": ofOffer(harmless, func(o *recovery.Offer) {
+		o.Holders = &holders.List{Members: map[string]bool{string(MemberID): true}, Proposed: map[string][]string{"user:x": {string(MemberID)}}}
 		o.Messages = append(o.Messages, []byte("no message"), signed(Member, []byte(Proposal)))
 	}),
 	"Offer.Keepers": ofOffer(doubtful, func(o *recovery.Offer) {
@@ -117,7 +121,7 @@ const seenLink = "seen"
 func ChangedFields() []string {
 	var fields []string
 	for name := range changes {
-		fields = append(fields, strings.Fields(name)[0])
+		fields = append(fields, slices.DeleteFunc(strings.Fields(name), func(word string) bool { return !strings.Contains(word, ".") })...)
 	}
 	return fields
 }
