@@ -35,12 +35,12 @@ func projectFrom(t *testing.T, files map[string]string) Project {
 func TestApplicationGetsTheRequirementsOfItsClone(t *testing.T) {
 	const sums = "example.com/a v1.0.0 h1:sum\n"
 	p := projectFrom(t, map[string]string{
-		"go.mod": "module synod\n\ngo 1.26.0\n\nrequire (\n\texample.com/c v1.2.0 // a reason\n\texample.com/b v1.1.0\r\n)\n\n" +
+		"go.mod": "module synod\n\ngo 1.27.0\n\nrequire (\n\texample.com/c v1.2.0 // a reason\n\texample.com/b v1.1.0\r\n)\n\n" +
 			"require example.com/a v1.0.0 // indirect\n\ntool example.com/a\n",
 		"go.sum": sums,
 	})
 	files := testkit.Must(p.files())
-	want := "module bank\n\ngo 1.26.0\n\nrequire synod v0.0.0\n\nreplace synod => \"" + p.Source + "\"\n\nrequire (\n" +
+	want := "module bank\n\ngo 1.27.0\n\nrequire synod v0.0.0\n\nreplace synod => \"" + p.Source + "\"\n\nrequire (\n" +
 		"\texample.com/a v1.0.0 // indirect\n\texample.com/b v1.1.0 // indirect\n\texample.com/c v1.2.0 // indirect\n)\n"
 	if files["go.mod"] != want {
 		t.Errorf("go.mod: got %q, want %q", files["go.mod"], want)
