@@ -1,6 +1,7 @@
 package hostile
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"encoding/json"
 	"slices"
@@ -167,6 +168,7 @@ func (i *impostor) proposal(id string, action client.Action) []client.ChangedVal
 func (i *impostor) pass(e effect, ballot client.Message, voters ...client.Signer) {
 	i.show(i.proposal("", e.action)...)
 	ballot.Kind = client.KindBallot
+	ballot.Service = cmp.Or(ballot.Service, i.recorded.current.key) // a ballot that names no service never counts
 	ballot.ProposalID = proposalOf(i.feed[len(i.feed)-1])
 	if ballot.Payload == nil {
 		ballot.Payload = ballotOf(client.BallotFor)
