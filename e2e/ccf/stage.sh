@@ -19,8 +19,10 @@ if [ "$stamp" != "$(cat "$venv/stamp" 2>/dev/null)" ]; then
   echo "making $venv with $("$python" --version); this takes minutes"
   rm -rf "$venv"
   "$python" -m venv "$venv"
+  # CCF's versions of these two have no build for our Python.
+  sed -E 's/^(numpy|fastparquet) .*/\1/' "$tree/tests/requirements.txt" >"$venv/requirements.txt"
   "$venv/bin/pip" install --quiet --disable-pip-version-check \
-    -r "$tree/tests/requirements.txt" -c "$repo/e2e/ccf/constraints.txt" cryptography setuptools packaging cddl-verifier \
+    -r "$venv/requirements.txt" -c "$repo/e2e/ccf/constraints.txt" cryptography setuptools packaging cddl-verifier \
     pycose string-color
   echo "$stamp" >"$venv/stamp"
 fi
