@@ -34,8 +34,9 @@ func TestMigrationCommandsRun(t *testing.T) {
 			fetch /node/receipt/cose?transaction_id=$new node.cose
 `
 	)
+	// Two paths recover the same recorded service, so each has a member who has not seen the other's recovery.
 	given := func(release string) string {
-		return fmt.Sprintf("cp -r %[1]s/%[2]s ccf; cp %[1]s/member0* .\n", releases, release)
+		return fmt.Sprintf("export XDG_STATE_HOME=$PWD/.state; cp -r %[1]s/%[2]s ccf; cp %[1]s/member0* .\n", releases, release)
 	}
 	for _, x := range []struct{ name, release, path string }{
 		{"Managed CCF", "4", backup + page[0]}, {"CCF 4", "4", page[3]}, {"CCF 5", "5", page[3]}, {"CCF 6", "6", page[3]}, {"CCF 7", "7", page[4]},
