@@ -36,6 +36,17 @@ func testApp(n *fakeNode) *app.App {
 	}
 	a.Post("/put", write)
 	a.Post("/look", read)
+	a.Post("/look/panics", func(c *app.Context) error {
+		c.Tx().Get(table, []byte("a"))
+		var broken func()
+		broken()
+		return nil
+	})
+	a.Post("/look/outgrows", func(c *app.Context) error {
+		c.Tx().Get(table, []byte("a"))
+		c.Tx().Put(table, []byte("b"), make([]byte, 2000))
+		return nil
+	})
 	a.Post("/look/local", read).Forward(app.ForwardNever)
 	a.Post("/put/large", func(c *app.Context) error {
 		err := write(c)

@@ -163,13 +163,17 @@ func (x *execution) handle(ctx context.Context, match *app.Match, tx *kv.Tx) (*a
 	if isExpired(err) {
 		return nil, err
 	}
+	var panicked error
 	if first == nil && err == nil {
-		err = x.runHandler(c)
+		panicked = x.contain(ctx, func() { err = x.runHandler(c) })
 	}
 	if errors.Is(err, errQueued) {
 		return nil, err
 	}
 	x.leavePlace() // the rest of the request waits, but does not compute
+	if panicked != nil {
+		return x.respondUnwritten(ctx, failure(panicked), tx), nil
+	}
 	if c.IsProvisional() && tx != nil && e.Mode != app.ReadWrite {
 		if resp, err := x.retryProvisional(ctx, match, tx); resp != nil || err != nil {
 			return resp, err
@@ -296,12 +300,9 @@ func (x *execution) finish(ctx context.Context, c *app.Context, tx *kv.Tx) (*app
 	}
 	prepared := apply.Prepare(tx, c.Claims())
 	prepared.ByUser = x.mount.isApplication()
-	if err := x.mount.mayWrite(prepared.WriteSet(), x.key); err != nil {
-		return nil, err
-	}
-	if most := x.server.cfg.TransactionSizeMax; most > 0 && prepared.Size() > most && !x.mount.node {
-		return nil, synod.Errorf(413, synod.CodeTransactionTooLarge,
-			"Nothing was written: the transaction writes %d bytes; the maximum is %d (ledger.max_transaction_size).", prepared.Size(), most)
+	err = x.checkWrites(prepared)
+	if err != nil { // the handler has computed the writes from what it read
+		return x.respondUnwritten(ctx, failure(err), tx), nil
 	}
 	if x.wait != waitNone && !x.session.Hold(int64(len(c.Response().Body)), httpd.HasPriority(x.req.Path)) {
 		return httpd.NoMemoryResponse(), nil
@@ -332,6 +333,20 @@ func (x *execution) finish(ctx context.Context, c *app.Context, tx *kv.Tx) (*app
 		return x.respondCommitted(ctx, resp, id, outcome), nil
 	}
 	return resp, nil
+}
+
+// checkWrites returns the client's error for writes that no primary would order.
+func (x *execution) checkWrites(prepared *apply.Prepared) error {
+	err := x.mount.mayWrite(prepared.WriteSet(), x.key)
+	if err != nil {
+		return err
+	}
+	most := x.server.cfg.TransactionSizeMax
+	if most > 0 && prepared.Size() > most && !x.mount.node {
+		return synod.Errorf(413, synod.CodeTransactionTooLarge,
+			"Nothing was written: the transaction writes %d bytes; the maximum is %d (ledger.max_transaction_size).", prepared.Size(), most)
+	}
+	return submitError(prepared.Refused())
 }
 
 // mayWrite allows an application to write only to its own maps. Scripts get an error at the

@@ -13,19 +13,28 @@ import (
 	"synod/app"
 )
 
-// runContained runs one attempt to respond. If an application's own code panics, only this
+// contain runs a part of a request. If an application's own code panics, contain returns an error, and only this
 // request fails. Otherwise a user could stop the node, and with a retry also the next one.
 // Any other panic is a broken invariant, and stops the process.
-func (x *execution) runContained(ctx context.Context) (resp *app.Response, err error) {
-	if x.mount.node || x.mount.governs {
-		return x.run(ctx)
+func (x *execution) contain(ctx context.Context, part func()) error {
+	if !x.mount.isApplication() {
+		part()
+		return nil
 	}
-	err = x.server.recoverPanic(ctx, func() error {
-		var err error
-		resp, err = x.run(ctx)
-		return err
+	return x.server.recoverPanic(ctx, func() error {
+		part()
+		return nil
 	})
-	if err != nil || resp.Stream == nil {
+}
+
+// runContained runs one attempt to respond. An application's code also runs outside its handler: in its resolver,
+// its policies and its stream.
+func (x *execution) runContained(ctx context.Context) (resp *app.Response, err error) {
+	panicked := x.contain(ctx, func() { resp, err = x.run(ctx) })
+	if panicked != nil {
+		return nil, panicked
+	}
+	if err != nil || resp.Stream == nil || !x.mount.isApplication() {
 		return resp, err
 	}
 	server, stream := x.server, resp.Stream

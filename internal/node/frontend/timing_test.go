@@ -79,6 +79,21 @@ func TestNoResponseShowsStateThatCanBeUndone(t *testing.T) {
 	})
 }
 
+// Whether a handler panics or writes too much depends on what it has read.
+func TestNoRefusalOfTheNodeShowsStateThatCanBeUndone(t *testing.T) {
+	for path, status := range map[string]int{"panics": 500, "outgrows": 413} {
+		withDefaults(t, func(t *testing.T, s *fakeService) {
+			s.nodes["n1"].Server.cfg.TransactionSizeMax = 1000
+			c := s.dial(t, "n1")
+			c.do("POST /app/put?k=a&v=2", early)
+			response := inBackground(c, "POST /app/look/"+path)
+			wantHeld(t, path, response)
+			s.commit()
+			c.want(<-response, status, "")
+		})
+	}
+}
+
 // A member who has got 424 sends its ballot again. Governance finds that ballot, and writes nothing.
 func TestRepeatedMessageOfAMemberWaitsForTheFirst(t *testing.T) {
 	withDefaults(t, func(t *testing.T, s *fakeService) {
