@@ -6,7 +6,6 @@ import (
 	"synod"
 	"synod/internal/crypto/attest"
 	"synod/internal/crypto/attest/snp"
-	"synod/internal/crypto/identity"
 	"synod/internal/store/founding"
 	"synod/internal/store/kv"
 	"synod/internal/store/sealing"
@@ -42,7 +41,7 @@ func (g *Gate) hasCeiling(tx tables.Reader) bool {
 	if has {
 		return true
 	}
-	row, err := founding.Origin(tx, identity.ServiceKID(g.service.Key()))
+	row, err := founding.Origin(tx, g.service.KID())
 	if err != nil || row == nil {
 		return err != nil
 	}

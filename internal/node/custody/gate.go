@@ -179,6 +179,7 @@ type serviceCert struct {
 	pem  string
 	cert *x509.Certificate
 	key  *ecdsa.PublicKey
+	kid  string // of key
 }
 
 // ErrOtherService is returned for a certificate with another key than that of this node's service.
@@ -197,7 +198,7 @@ func (s *Service) Set(pem string) error {
 	if was := s.current.Load(); was != nil && !was.key.Equal(key) {
 		return ErrOtherService
 	}
-	s.current.Store(&serviceCert{pem, cert, key})
+	s.current.Store(&serviceCert{pem, cert, key, identity.ServiceKID(key)})
 	return nil
 }
 
@@ -209,3 +210,6 @@ func (s *Service) Certificate() *x509.Certificate { return s.current.Load().cert
 
 // Key returns the service's public key.
 func (s *Service) Key() *ecdsa.PublicKey { return s.current.Load().key }
+
+// KID returns the ID by which signatures name the service's key.
+func (s *Service) KID() string { return s.current.Load().kid }

@@ -129,7 +129,7 @@ func (g *Gate) signRecord(p founding.Purpose, to []byte) (*founding.SignedRecord
 	if err != nil {
 		return nil, err
 	}
-	signature, err := identity.SignDigest(g.nodeKey, p.Digest(to, identity.ServiceKID(g.service.Key()), text))
+	signature, err := identity.SignDigest(g.nodeKey, p.Digest(to, g.service.KID(), text))
 	return &founding.SignedRecord{Record: text, Signature: signature}, err
 }
 
@@ -156,7 +156,7 @@ func (g *Gate) inherit(from *joinRecord) {
 	given := founding.Record{Incomplete: true}
 	if from != nil {
 		if key, err := x509.ParsePKIXPublicKey(from.NodeKey); err == nil {
-			if r, err := from.Open(key, founding.ForNode, []byte(g.id), identity.ServiceKID(g.service.Key())); err == nil {
+			if r, err := from.Open(key, founding.ForNode, []byte(g.id), g.service.KID()); err == nil {
 				g.note(identity.NodeIDOf(key), from.Evidence)
 				given = r
 			}

@@ -24,7 +24,7 @@ func (g *Gate) Sign(s Signing, id synod.TxID, root [32]byte, leaves []byte) (*tr
 		return nil, err
 	}
 	signer := tree.Signer{
-		NodeID: g.id, NodeKey: g.nodeKey, NodeCert: s.NodeCert, ServiceKey: g.serviceKey, ServiceKID: identity.ServiceKID(g.service.Key()),
+		NodeID: g.id, NodeKey: g.nodeKey, NodeCert: s.NodeCert, ServiceKey: g.serviceKey, ServiceKID: g.service.KID(),
 		Issuer: s.Issuer, Subject: s.Subject, Now: time.Now, COSEOnly: s.COSEOnly,
 	}
 	return signer.Sign(id, root, leaves)

@@ -15,12 +15,19 @@ type Signer struct {
 	Store        *kv.Store
 	SignedAs     func() (issuer, subject string)
 	SignWithKeys func(s custody.Signing, id synod.TxID, root [32]byte, leaves []byte) (*tree.Signature, error)
+
+	// Only this node signs in a view that it leads, so SignedAs stays the same until the view ends.
+	view            synod.View
+	issuer, subject string
 }
 
-// Sign makes a signature transaction.
+// Sign makes a signature transaction. One goroutine at a time may call it.
 func (s *Signer) Sign(id synod.TxID, root [32]byte, leaves []byte) (*tree.Signature, error) {
-	issuer, subject := s.SignedAs()
-	return s.SignWithKeys(custody.Signing{NodeCert: s.signingCert, Issuer: issuer, Subject: subject, COSEOnly: s.coseOnly}, id, root, leaves)
+	if id.View != s.view {
+		s.view = id.View
+		s.issuer, s.subject = s.SignedAs()
+	}
+	return s.SignWithKeys(custody.Signing{NodeCert: s.signingCert, Issuer: s.issuer, Subject: s.subject, COSEOnly: s.coseOnly}, id, root, leaves)
 }
 
 // coseOnly reports whether the next signature transaction has only the service's signature.
