@@ -303,7 +303,7 @@ func TestInstallFromGit(t *testing.T) {
 	}
 }
 
-// BenchmarkVerifiedWrite reports what verifying adds to the median time of a committed write.
+// BenchmarkVerifiedWrite reports what verifying adds to the median time of a committed write, and the client's CPU time.
 func BenchmarkVerifiedWrite(b *testing.B) {
 	s := startService(b, counterApp(b, nil), 1)
 	for _, language := range languages {
@@ -314,6 +314,9 @@ func BenchmarkVerifiedWrite(b *testing.B) {
 			b.ReportMetric(0, "ns/op") // it would include the installation
 			b.ReportMetric(r.PlainMS, "plain-ms")
 			b.ReportMetric(r.VerifiedMS-r.PlainMS, "added-ms")
+			if r.CPUMS > 0 { // Go's driver does not measure it
+				b.ReportMetric(r.CPUMS, "CPU-ms")
+			}
 		})
 	}
 }

@@ -142,6 +142,7 @@ type reply struct {
 	IDs           []string        `json:"ids"`
 	PlainMS       float64         `json:"plain_ms"`
 	VerifiedMS    float64         `json:"verified_ms"`
+	CPUMS         float64         `json:"cpu_ms"`
 	Requests      int             `json:"requests"`
 	Loaded        bool            `json:"verifier_loaded"`
 	Error         *failure        `json:"error"`

@@ -95,7 +95,10 @@ const operations = {
       verified.push(await timed(() => service.write(c.path, c.body)))
     }
     agent.destroy()
-    return { plain_ms: median(plain), verified_ms: median(verified) }
+    const before = process.cpuUsage()
+    for (let i = 0; i < c.count; i++) await service.write(c.path, c.body)
+    const { user, system } = process.cpuUsage(before)
+    return { plain_ms: median(plain), verified_ms: median(verified), cpu_ms: (user + system) / 1000 / c.count }
   },
 }
 

@@ -152,7 +152,11 @@ class Driver(OfflineDriver):
                 self.service.write(command["path"], command.get("body"))
                 plain.append(between - began)
                 verified.append(time.perf_counter() - between)
-        return {"plain_ms": 1000 * median(plain), "verified_ms": 1000 * median(verified)}
+        began = time.process_time()
+        for _ in range(command["count"]):
+            self.service.write(command["path"], command.get("body"))
+        cpu = (time.process_time() - began) / command["count"]
+        return {"plain_ms": 1000 * median(plain), "verified_ms": 1000 * median(verified), "cpu_ms": 1000 * cpu}
 
 
 def main() -> None:
