@@ -73,7 +73,7 @@ func (s *story) prepareBank(founder *machine) string {
 	founder.run(managedService.shows(s.t, "synod member keygen --name member0 --enc-key", "member0", founder.Netns))
 	return managedService.shows(s.t, "synod network create bank "+
 		"--members '{certificate:member0_cert.pem,identifier:member0,encryption-key:member0_enc_pubk.pem}' "+
-		"--node-count 3 --after-reboot sealed-resume", "member0", founder.Netns, "sealed-resume", "keepers")
+		"--node-count 3", "member0", founder.Netns, "--node-count 3", "--node-count 3 --after-reboot keepers")
 }
 
 func (s *story) bobSignsInAndIsRefused() {

@@ -29,7 +29,6 @@ async function found() {
   await founder.go('Networks')
   await founder.link('Create network').click()
   await page.getByLabel('Name', { exact: true }).fill('bank')
-  await page.getByRole('radio', { name: /^People/ }).check() // with sealed resume, lost.mjs would need nobody
   await page.getByLabel('Your name').fill(founder.name)
   await choosePassphrase(page)
   await button('Create network').click()

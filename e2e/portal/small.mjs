@@ -1,4 +1,4 @@
-// A network of two members with the wizard's defaults: its traps, sealed resume, and a member's own notifications.
+// A network of two members from the wizard: its traps, sealed resume, and a member's own notifications.
 // owners.mjs has the arguments; one more is the address of the webhook of inbox_test.go.
 import assert from 'node:assert/strict'
 import { comeBack } from './invite.mjs'
@@ -14,8 +14,11 @@ const received = async pattern => (await fetch(`${webhook}?${new URLSearchParams
 
 async function found() {
   await me.link('Create network').first().click()
-  await me.sees('The host can bring back an older copy of the disks')
+  await page.getByText('Waiting for the managed service').waitFor({ state: 'detached' })
+  assert.ok(await page.getByRole('radio', { name: /^People/ }).isChecked(), 'the default is that of the command line')
   await me.isBrief('empty wizard')
+  await page.getByRole('radio', { name: /^Sealed resume/ }).check()
+  await me.sees('The host can bring back an older copy of the disks')
   await page.getByLabel('Name', { exact: true }).fill('bank')
   await page.getByRole('radiogroup', { name: 'Nodes' }).getByText('1', { exact: true }).click()
   await page.getByLabel('Your name').fill('alice')

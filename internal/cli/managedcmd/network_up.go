@@ -50,7 +50,7 @@ Without --after-reboot, the network stays down after a reboot of this machine
 until you approve its recovery. With sealed-resume, the network comes back by
 itself, but anyone who has the server's directory can read the data, or bring
 back an older copy. With keepers, the command prints how to set up your keeper.`,
-		Example: "  synod network up dev --after-reboot sealed-resume",
+		Example: "  synod network up dev\n  synod network up audit --kind ledger --after-reboot keepers",
 		Args:    command.Args(cobra.MaximumNArgs(1)),
 	}
 	p := command.NewPrinter(env, c)

@@ -13,6 +13,7 @@ export const fresh: NewNetwork = {
   ledgerType: 'Private',
   constitution: '',
   members: [],
+  afterReboot: 'People', // as on the command line
   backupTarget: '',
   backupEvery: '24h',
   deleteProtection: false,

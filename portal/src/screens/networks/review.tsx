@@ -52,7 +52,7 @@ export function Review({ n, members, virtual }: Props) {
                 'Application',
                 n.app === 'ledger' ? `${n.ledgerType} ledger` : applications.find(a => a.value === n.app)?.name,
               ],
-              ['After a reboot', virtual === undefined ? '–' : rebootChoice(n.afterReboot)?.title],
+              ['After a reboot', rebootChoice(n.afterReboot)?.title],
               ...options.filter(row => !notable.includes(row)),
             ]}
           />

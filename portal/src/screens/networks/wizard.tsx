@@ -45,7 +45,7 @@ async function makeFounder(f: Founder, network: string): Promise<Member> {
 // Wizard creates a network on one page: a name, a founder, and defaults for all else.
 export function Wizard() {
   const [, go] = useLocation()
-  const [draft, setDraft] = useState<NewNetwork>(fresh)
+  const [n, setDraft] = useState<NewNetwork>(fresh)
   const [founder, setFounder] = useState<Founder>({ name: '', ...notChosen })
   const [loaded, setLoaded] = useState(false)
   const [error, setError] = useState<unknown>()
@@ -53,12 +53,9 @@ export function Wizard() {
   const [started, setStarted] = useState('') // the page of the operation
   const [taken, setTaken] = useState('')
   const names = useQuery({ queryKey: ['summary'], queryFn: api.summary })
-  // Only the first response counts: with a later one, the server could change the choice just before the click.
+  // Only the first response counts: with a later one, the server could change the form just before the click.
   const [virtual, setVirtual] = useState<boolean>()
   if (virtual === undefined && names.data) setVirtual(!!names.data.virtualNodes)
-  // Sealed resume lets the host roll back, so it is not preselected for a founder who names code in the charter.
-  const preselected = virtual && !draft.policy ? 'SealedResume' : 'People'
-  const n: NewNetwork = useMemo(() => ({ afterReboot: preselected, ...draft }), [draft, preselected])
   const set = (part: Partial<NewNetwork>) => setDraft(old => ({ ...old, ...part }))
 
   useEffect(() => {
@@ -71,8 +68,8 @@ export function Wizard() {
       .finally(() => setLoaded(true))
   }, [])
   useEffect(() => {
-    if (loaded) void db.putDraft('network', draft).catch(() => undefined)
-  }, [draft, loaded])
+    if (loaded) void db.putDraft('network', n).catch(() => undefined)
+  }, [n, loaded])
 
   const nameError =
     n.name && !NAME.test(n.name)
@@ -229,7 +226,7 @@ export function Wizard() {
                 </div>
               </div>
             </Panel>
-            {virtual !== undefined && <RebootChoice n={n} set={set} />}
+            <RebootChoice n={n} set={set} />
             <Panel title={n.members.length ? 'You' : 'You, the first member'}>
               <p className="prose muted">
                 Members vote on changes. This browser creates your key.

@@ -14,7 +14,7 @@ until [ -f synod-server/server.json ]; do
   kill -0 $server
   sleep 0.2
 done
-synod network up audit --kind ledger --after-reboot sealed-resume | tee up.txt
+synod network up audit --kind ledger | tee up.txt
 eval "$(grep '^  export ' up.txt)"
 
 synod entry append "invoice 42 is paid" --receipt receipt.json
