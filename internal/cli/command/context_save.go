@@ -3,6 +3,7 @@ package command
 import (
 	"context"
 	"fmt"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -68,7 +69,7 @@ func (s *ContextSaver) Save(ctx context.Context, c *contexts.Context) error {
 	}
 	s.saved = c
 	Note(s.env, "the current context is now %s. Try: synod status", c.Name)
-	WarnOfVariables(s.env, c.Name)
+	NoteKeys(s.env, c)
 	return nil
 }
 
@@ -89,11 +90,24 @@ func (s *ContextSaver) Remove(ctx context.Context) {
 	}
 }
 
-// WarnOfVariables names the variables that would override a context which has just become current.
-func WarnOfVariables(env *Env, current string) {
+// NoteKeys says which keys apply now that a context has become current, and which variables would override it.
+// A context without a name stands for none.
+func NoteKeys(env *Env, current *contexts.Context) {
+	var names []string
+	for _, path := range current.Keys() {
+		names = append(names, contexts.KeyName(path))
+	}
+	if len(names) == 0 {
+		Note(env, "commands now use none of your keys, unless --as or SYNOD_USER names one")
+	} else {
+		Note(env, "commands now use these keys: %s", strings.Join(names, ", "))
+	}
+	if current.Name == "" {
+		return
+	}
 	for _, variable := range []string{"SYNOD_CONTEXT", "SYNOD_URL", "SYNOD_SERVICE_CERT", "SYNOD_POLICY", "SYNOD_USER"} {
 		value := env.Getenv(variable)
-		if value != "" && value != current {
+		if value != "" && value != current.Name {
 			Warn(env, "%s is set, and overrides the context in this shell. To end that, run: unset %[1]s", variable)
 		}
 	}

@@ -57,10 +57,10 @@ func newUse(env *command.Env) *cobra.Command {
 			return err
 		}
 		result := map[string]string{"current": chosen.Name}
+		command.NoteKeys(env, chosen)
 		if chosen.Name == "" {
 			return p.Line(result, "no context is current")
 		}
-		command.WarnOfVariables(env, chosen.Name)
 		return p.Line(result, "the current context is now %s (%s)", chosen.Name, chosen.URL)
 	}
 	return c
@@ -148,17 +148,22 @@ func newRemove(env *command.Env) *cobra.Command {
 	p := command.NewPrinter(env, c)
 	c.RunE = func(cmd *cobra.Command, a []string) error {
 		store := contexts.Open(env.State())
+		wasCurrent := false
 		err := store.Change(cmd.Context(), func(f *contexts.File) error {
 			found, err := f.Get(a[0])
 			if err != nil {
 				return err
 			}
+			wasCurrent = strings.EqualFold(found.Name, inUse(env, f))
 			dir := store.Dir(found.Name)
 			f.Remove(found.Name)
 			return os.RemoveAll(dir)
 		})
 		if err != nil {
 			return err
+		}
+		if wasCurrent {
+			command.NoteKeys(env, &contexts.Context{})
 		}
 		return p.Line(map[string]string{"removed": a[0]}, "the context %s is removed", a[0])
 	}

@@ -85,7 +85,7 @@ func newCreate(env *command.Env) *cobra.Command {
 		}
 		if !*noSwitch {
 			command.Note(env, "the current context is now %s", made.Name)
-			command.WarnOfVariables(env, made.Name)
+			command.NoteKeys(env, made)
 		}
 		return p.Line(shown{made, !*noSwitch}, "%s", describe(made))
 	}

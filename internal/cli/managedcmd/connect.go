@@ -122,6 +122,23 @@ func (n *control) chooseToken(cfg *armclient.Config) (localToken string, err err
 	return localToken, err
 }
 
+// noteCredential says with which credential the next command calls the server.
+func (n *control) noteCredential() {
+	cfg, err := n.connection(withToken)
+	switch {
+	case n.env.Getenv("SYNOD_TOKEN") != "":
+		command.Warn(n.env, "commands use SYNOD_TOKEN, and no sign-in. To end that, run: unset SYNOD_TOKEN")
+	case n.tokenFile != "":
+		command.Warn(n.env, "commands use the token in %s, and no sign-in", n.tokenFile)
+	case err == nil && cfg.Token != "" && cfg.CurrentToken == nil:
+		command.Warn(n.env, "commands now use the token in %s, which allows everything", filepath.Join(n.data, "token"))
+	case cfg.CurrentToken != nil:
+		command.Note(n.env, "commands for this server now use this sign-in")
+	default:
+		command.Note(n.env, "commands now have no credential for this server")
+	}
+}
+
 func readToken(file string) (string, error) {
 	text, err := textfile.Read(file)
 	if err != nil {

@@ -177,9 +177,7 @@ func (s *signIn) advise(cmd *cobra.Command, session *login.Session) {
 	if session.RefreshToken == "" {
 		command.Note(s.env, "the issuer gave no refresh token, so you must sign in again after %s", session.Expires.Format(time.DateTime))
 	}
-	if s.env.Getenv("SYNOD_TOKEN") != "" {
-		command.Warn(s.env, "commands use SYNOD_TOKEN instead of this sign-in: unset it")
-	}
+	s.noteCredential()
 	if cmd.Flags().Changed("server") && armclient.Origin(s.env.Getenv("SYNOD_SERVER")) != session.Server {
 		fmt.Fprintf(s.env.Stderr, "next: name this server for later commands: export SYNOD_SERVER=%s\n", hint.Quote(session.Server))
 	}
@@ -213,6 +211,7 @@ revoke it. You stay signed in to the issuer and the portal in your browser.`,
 		if err != nil {
 			command.Warn(env, "the sign-in is deleted here, but not revoked: %v. If somebody may have a copy, end your sessions at %s", err, session.Issuer)
 		}
+		n.noteCredential()
 		return p.Line(map[string]any{"server": server, "revoked": err == nil && session.RefreshToken != ""}, "signed out of %s", server)
 	}
 	return c

@@ -107,6 +107,22 @@ func TestLoginGivesTheRolesOfAGroupUntilLogout(t *testing.T) {
 	bob.wantNoSession()
 }
 
+func TestLoginAndLogoutSayWhichCredentialAppliesNext(t *testing.T) {
+	c := newCompany(t)
+	ann := c.employee(t)
+	ann.succeeds("login", "now use this sign-in")
+	ann.succeeds("logout", "no credential for this server")
+
+	ann.variables["SYNOD_SERVER_DATA"] = c.info.Data
+	ann.succeeds("login", "now use this sign-in")
+	ann.succeeds("logout", "which allows everything")
+	ann.succeeds("list", "")
+
+	ann.variables["SYNOD_TOKEN"] = "another"
+	ann.succeeds("login", "commands use SYNOD_TOKEN")
+	ann.succeeds("logout", "commands use SYNOD_TOKEN")
+}
+
 func TestLoginWithADeviceCode(t *testing.T) {
 	c := newCompany(t)
 	ann := c.employee(t)
