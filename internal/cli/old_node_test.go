@@ -2,12 +2,32 @@ package cli
 
 import (
 	"os"
+	"strings"
 	"testing"
 
 	"synod/constitutions"
+	"synod/internal/base/oldest"
 	"synod/internal/lab/testkit/tier"
 	"synod/internal/node/tee"
 )
+
+func TestStatusAsksToUpgradeANodeWithAnAdvisory(t *testing.T) {
+	tier.Check(t)
+	for release, warns := range map[string]bool{"synod-0.6.0": true, "synod-" + oldest.Fixed: false} {
+		t.Run(release, func(t *testing.T) {
+			t.Chdir(t.TempDir())
+			f := &consortium{t: t, release: release, env: map[string]string{"XDG_STATE_HOME": "state"}}
+			f.newShareHolder("m")
+			f.must(os.WriteFile("constitution.js", []byte(constitutions.Default()), 0o600))
+			f.node("n", `"type": "Start", "start": {"constitution_files": ["constitution.js"],
+  "members": [{"certificate_file": "m_cert.pem", "encryption_public_key_file": "m_enc_pubk.pem"}]}`, tee.Virtual())
+			out := f.run(1, "status", "(?s).*not open.*")[0]
+			if strings.Contains(out, "runs "+release+": "+oldest.AdvisoryAdvice) != warns {
+				t.Errorf("got this, want a warning: %t\n%s", warns, out)
+			}
+		})
+	}
+}
 
 func TestOldNodeIsRefusedBeforeAnythingChanges(t *testing.T) {
 	tier.Check(t)

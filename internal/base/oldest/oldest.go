@@ -1,4 +1,4 @@
-// Package oldest decides whether a running program of Synod is too old to work with this release.
+// Package oldest decides whether a running program of Synod is too old: to work with this release, or to be safe.
 //
 // Programs upgrade one release at a time, so a release works with the programs of the last release,
 // and of no earlier one. A program reports its own version. So the check protects an honest user
@@ -38,12 +38,25 @@ func (e *Error) Hint() string { return Advice }
 // Check returns an *Error if version, such as "synod-0.5.0", names a release of Synod before Release.
 // Any other version passes, because CCF's nodes have their own.
 func Check(program, version string) error {
-	number, ofSynod := strings.CutPrefix(version, "synod-")
-	reported := parse(number)
-	if !ofSynod || reported == nil || slices.Compare(reported, parse(Release)) >= 0 {
+	if !isBefore(version, Release) {
 		return nil
 	}
 	return &Error{Program: program, Version: version}
+}
+
+// Fixed is the oldest release without a security advisory in SECURITY.md.
+const Fixed = "0.7.0"
+
+// AdvisoryAdvice says what to do about nodes that have an advisory.
+const AdvisoryAdvice = "upgrade the nodes to " + Fixed + " or newer (docs/operate/upgrade.md), and follow the advisories in SECURITY.md"
+
+// HasAdvisory reports whether version names a release of Synod with a known vulnerability.
+func HasAdvisory(version string) bool { return isBefore(version, Fixed) }
+
+func isBefore(version, release string) bool {
+	number, ofSynod := strings.CutPrefix(version, "synod-")
+	reported := parse(number)
+	return ofSynod && reported != nil && slices.Compare(reported, parse(release)) < 0
 }
 
 // parse returns the three numbers with which a version begins, or nil.

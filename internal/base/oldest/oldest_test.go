@@ -1,6 +1,8 @@
 package oldest
 
 import (
+	"os"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -28,5 +30,16 @@ func TestRefusalNamesTheProgramAndWhatToDo(t *testing.T) {
 	}
 	if advice := hint.Of(err); !strings.Contains(advice, "upgrade the service to 0.6.0") {
 		t.Errorf("got the hint %q, want the upgrade", advice)
+	}
+}
+
+func TestExactlyTheReleasesOfSecurityMDHaveAnAdvisory(t *testing.T) {
+	page, err := os.ReadFile("../../../SECURITY.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	newest := regexp.MustCompile(`\n\| ([\d.]+)[^|]* \| ([\d.]+) \| \[`).FindStringSubmatch(string(page))
+	if newest == nil || !HasAdvisory("synod-"+newest[1]) || newest[2] != Fixed || HasAdvisory("synod-"+Fixed) || HasAdvisory("ccf-0.5.0") {
+		t.Errorf("the first row of advisories is %q, want one that %s fixes", newest, Fixed)
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"strings"
+	"time"
 
 	"synod/client"
 	"synod/internal/base/hint"
@@ -43,7 +44,7 @@ func checkNeeds(ctx context.Context, warn io.Writer, c *client.Client, bundleJSO
 		return err
 	}
 	var lacking, ofCCF, unknown []string
-	for _, n := range command.ServingNodes(ctx, c) {
+	for _, n := range command.ServingNodes(ctx, c, time.Minute) {
 		// The client refuses only the node that gets the proposal, but each node runs the application.
 		err := oldest.Check(n.Name, n.Version)
 		if err != nil {

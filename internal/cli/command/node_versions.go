@@ -20,8 +20,8 @@ const addressTimeout = 3 * time.Second
 type ServingNode struct{ Name, Version string }
 
 // ServingNodes returns the node at c and all other trusted nodes, which include read replicas. No
-// table has their versions, so it asks each of them.
-func ServingNodes(ctx context.Context, c *client.Client) []ServingNode {
+// table has their versions, so it asks each of them. The other nodes have patience to respond.
+func ServingNodes(ctx context.Context, c *client.Client, patience time.Duration) []ServingNode {
 	id, version := askVersion(ctx, c)
 	first := ServingNode{"the node at " + c.URL(), version}
 	var listed nodewire.Nodes
@@ -31,6 +31,8 @@ func ServingNodes(ctx context.Context, c *client.Client) []ServingNode {
 	others := slices.DeleteFunc(listed.Nodes, func(n nodewire.NodeInfo) bool {
 		return n.Status != tables.NodeTrusted || n.NodeID == id
 	})
+	ctx, cancel := context.WithTimeout(ctx, patience)
+	defer cancel()
 	found := make([]ServingNode, len(others))
 	var asking sync.WaitGroup
 	for i, n := range others {

@@ -17,7 +17,7 @@ func newServerDoctor(env *command.Env) *cobra.Command {
 		Long: `Checks the data directory, disk, ports, node binary, keys, certificates, store,
 token issuer and clock, and prints each problem with its solution. Changes
 nothing, and can run while the server is running. It warns of networks whose
-release is too old for this server.
+release is too old for this server, or has a security advisory.
 
 With the driver qemu, it also checks QEMU, e2fsprogs, KVM, SEV-SNP, the memory
 and the image.`,

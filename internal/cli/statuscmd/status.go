@@ -26,6 +26,7 @@ can read the data. Then the command lists the proposals that have passed since
 your last call, your tasks with their commands, and what it could not find out.
 
 Where they apply, the command also shows:
+  - nodes whose release has a security advisory
   - users and token issuers whose credentials expire within 30 days
   - a managed network's backups, and what happens after a reboot, as reported by
     the server and not verified
@@ -169,6 +170,7 @@ func (s *survey) askService(parent context.Context) error {
 	s.read(ctx, "expiry", func(ctx context.Context) error { return s.readExpiry(ctx, network) })
 	s.read(ctx, "expiry of users", s.readEnding)
 	s.read(ctx, "firmware", s.readFirmware)
+	s.warnOfAdvisories(ctx)
 	s.read(ctx, "keepers", s.readKeepers)
 	if err == nil && s.showsNews && s.report.Seats == nil { // the lines on seats say who can read
 		s.readReaders(ctx)

@@ -318,44 +318,51 @@ func (s *Server) checkStore(ctx context.Context) Finding {
 	return ok("%d networks; the audit log of %d entries is consistent", len(all), last)
 }
 
-// checkReleases finds the networks that are too old. The server starts with them, so they are no failure.
+// checkReleases finds the networks that are too old, or have an advisory. The server starts with them, so they are no failure.
 func (s *Server) checkReleases(ctx context.Context) Finding {
 	if _, err := os.Stat(s.path("server.db")); errors.Is(err, fs.ErrNotExist) {
 		return ok("there are no networks yet")
 	}
-	old, err := s.oldNetworks(ctx)
+	old, vulnerable, err := s.oldNetworks(ctx)
 	if err != nil {
 		return warning("", "the releases of the networks cannot be read: %v", err)
 	}
+	if len(old)+len(vulnerable) == 0 {
+		return ok("no network is known to run a release before %s", oldest.Fixed)
+	}
 	if len(old) == 0 {
-		return ok("no network is known to run a release before %s", oldest.Release)
+		return warning("run synod upgrade start for each of them, and follow the advisories in SECURITY.md",
+			"these networks have a release before %s, with known vulnerabilities: %s", oldest.Fixed, strings.Join(vulnerable, ", "))
 	}
 	return warning(model.OldNodesAdvice, "these networks have a release before %s: %s. This server leaves their running nodes alone, and recovers stopped ones on present nodes",
 		oldest.Release, strings.Join(old, ", "))
 }
 
-// oldNetworks returns the names of the networks whose release is too old.
-func (s *Server) oldNetworks(ctx context.Context) (names []string, err error) {
+// oldNetworks returns the names of the networks whose release is too old, and of those whose release has an advisory.
+func (s *Server) oldNetworks(ctx context.Context) (old, vulnerable []string, err error) {
 	store, err := model.InspectStore(ctx, s.path("server.db"))
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	defer store.Close()
 	networks, err := store.Networks(ctx, model.Filter{})
 	if err != nil || len(networks) == 0 {
-		return nil, err
+		return nil, nil, err
 	}
 	releases, err := OpenReleases(s.Data)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	releases.AskVersions(ctx)
 	for _, n := range networks {
 		if n.HasOldNodes() || release.IsTooOld(releases, n.Status.Release, n) {
-			names = append(names, n.ID.Name)
+			old = append(old, n.ID.Name)
+		}
+		if release.HasAdvisory(releases, n) {
+			vulnerable = append(vulnerable, n.ID.Name)
 		}
 	}
-	return names, nil
+	return old, vulnerable, nil
 }
 
 func (s *Server) checkIssuer(ctx context.Context) Finding {

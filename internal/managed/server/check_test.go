@@ -68,6 +68,15 @@ func TestDoctorWarnsOfNetworksThatAreTooOld(t *testing.T) {
 	}
 }
 
+func TestDoctorAsksToUpgradeANetworkWithAnAdvisory(t *testing.T) {
+	dir, _ := releasedData(t, "0.6.0")
+	s := &Server{Options: Options{Data: dir}}
+	got := s.checkReleases(t.Context())
+	if got.Result != "warning" || !strings.Contains(got.What, "known vulnerabilities: bank") || !strings.Contains(got.Hint, "synod upgrade start") {
+		t.Errorf("got %+v, want advice to upgrade the network bank", got)
+	}
+}
+
 // A doctor that migrated the store would take it away from the earlier server.
 func TestDoctorLeavesTheStoreToItsRelease(t *testing.T) {
 	dir, _ := releasedData(t, "0.4.0")

@@ -71,3 +71,9 @@ func IsTooOld(s Source, name string, n model.Network) bool {
 	}
 	return r.CheckVersion() != nil || slices.Contains(n.Status.OldReleases, r.Name)
 }
+
+// HasAdvisory reports whether a network's release has a known vulnerability. Without a version, the name decides.
+func HasAdvisory(s Source, n model.Network) bool {
+	r, _ := Find(s, n.Status.Release, n.Desired.Kind)
+	return oldest.HasAdvisory(cmp.Or(r.Version, n.Status.Release))
+}
