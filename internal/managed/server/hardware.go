@@ -2,13 +2,36 @@ package server
 
 import (
 	"context"
+	"errors"
+	"os"
+	"strings"
 
+	"synod/internal/base/hint"
 	"synod/internal/crypto/attest/snp"
+	"synod/internal/crypto/attest/tdx"
 )
+
+// refuseUnusedHardware keeps the server of a confidential machine from starting virtual nodes that nobody has chosen.
+// The variable is the one with which a single node is made virtual.
+func (s *Server) refuseUnusedHardware(isGuest bool) error {
+	isChosen := s.Temporary || strings.EqualFold(os.Getenv("CCF_PLATFORM_OVERRIDE"), "Virtual")
+	if !isGuest || isChosen || s.Config.Nodes.Attestation != nil {
+		return nil
+	}
+	return hint.Add(errors.New("this is a confidential machine, but its nodes would be virtual, and prove nothing"),
+		"set nodes.attestation in the configuration. To run virtual nodes all the same, set CCF_PLATFORM_OVERRIDE=Virtual")
+}
+
+// isConfidential reports whether this machine is a guest of SEV-SNP or TDX.
+func isConfidential() bool { return snp.IsGuest() || tdx.IsGuest() }
 
 // checkEvidence finds out whether nodes can prove what they run, as the configuration says.
 func (s *Server) checkEvidence(context.Context) Finding {
-	_, err := snp.OpenDevice()
+	err := s.refuseUnusedHardware(isConfidential())
+	if err != nil {
+		return failed(hint.Of(err), "%v", err)
+	}
+	_, err = snp.OpenDevice()
 	return evidence(s.Config.Nodes.Attestation != nil, snp.IsGuest(), err)
 }
 

@@ -26,3 +26,27 @@ func TestDoctorReportsUnusedOrMissingHardware(t *testing.T) {
 		}
 	}
 }
+
+func TestConfidentialMachineStartsVirtualNodesOnlyByChoice(t *testing.T) {
+	for name, x := range map[string]struct {
+		guest, temporary, attested, refused bool
+		override                            string
+	}{
+		"a plain machine":     {},
+		"a guest":             {guest: true, refused: true},
+		"with attestation":    {guest: true, attested: true},
+		"virtual is chosen":   {guest: true, override: "Virtual"},
+		"SEV-SNP is chosen":   {guest: true, override: "SNP", refused: true},
+		"a temporary service": {guest: true, temporary: true},
+	} {
+		t.Setenv("CCF_PLATFORM_OVERRIDE", x.override)
+		s := &Server{Options: Options{Temporary: x.temporary}}
+		if x.attested {
+			s.Config.Nodes.Attestation = []byte("{}")
+		}
+		err := s.refuseUnusedHardware(x.guest)
+		if (err != nil) != x.refused {
+			t.Errorf("%s: got %v, want refused: %t", name, err, x.refused)
+		}
+	}
+}

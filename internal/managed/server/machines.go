@@ -93,6 +93,10 @@ func (s *Server) openDriver(ctx context.Context, r *running, releases *release.S
 	if s.Config.Nodes.Driver == driverQEMU {
 		return s.openMachines(ctx, r, releases)
 	}
+	err := s.refuseUnusedHardware(isConfidential())
+	if err != nil {
+		return nil, err
+	}
 	binary, args, err := release.FindNode(s.Config.NodeBinary)
 	if err != nil {
 		return nil, err

@@ -34,3 +34,21 @@ func TestKeysOfTDXAndAzure(t *testing.T) {
 		}
 	}
 }
+
+func TestKeysThatShowAFileIsForHardware(t *testing.T) {
+	for keys, want := range map[string]string{
+		`"snp_endorsements_servers": [{"type": "AMD"}]`:                            "snp_endorsements_servers",
+		`"tdx_collateral_servers": [{"url": "a.invalid"}]`:                         "tdx_collateral_servers",
+		`"tdx_collateral_file": "intel"`:                                           "tdx_collateral_file",
+		`"require_revocation_lists": true`:                                         "require_revocation_lists",
+		`"allow_virtual_nodes": true`:                                              "allow_virtual_nodes",
+		`"require_hardware": false, "snp_endorsements_servers": [{"type": "AMD"}]`: "",
+		// What CCF's tools write for a virtual node.
+		`"snp_endorsements_servers": [], "snp_security_policy_file": "$UVM_SECURITY_CONTEXT_DIR/security-policy-base64"`: "",
+	} {
+		c := mustParse(t, strings.Replace(smallest, "{", `{"attestation": {`+keys+`},`, 1))
+		if c.Attestation.HardwareKey != want {
+			t.Errorf("%s: got %q, want %q", keys, c.Attestation.HardwareKey, want)
+		}
+	}
+}

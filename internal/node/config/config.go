@@ -94,9 +94,12 @@ type NodeCertificate struct {
 // TEE of its machine if there is one. In file names, each part can be a variable,
 // such as `$UVM_SECURITY_CONTEXT_DIR/security-policy-base64`.
 type Attestation struct {
-	// Refuse to start on a machine without a TEE. Without this key, the node starts there on
-	// the virtual platform, which proves nothing. Not in CCF.
+	// Refuse to start on a machine without a TEE. Without this key, the node refuses if another key is only for hardware:
+	// a server of endorsements or collateral, `tdx_collateral_file`, `require_revocation_lists` or `allow_virtual_nodes`.
+	// Otherwise it starts there on the virtual platform, which proves nothing. Not in CCF.
 	RequireHardware bool
+	// HardwareKey names such a key, unless the file has require_hardware.
+	HardwareKey string
 	// For the first node of a start or a recovery on hardware: let members trust virtual nodes, which
 	// then have the service's keys. Without this key, no vote can. The founding statement shows the
 	// choice, and only a recovery changes it. Not in CCF.

@@ -100,7 +100,22 @@ func readConfig(f *fields, c *Config) {
 	f.close()
 }
 
+// hardwareKey returns a key of attestation which shows that the file is for hardware, or "". CCF's tools write
+// the names of SEV-SNP's files on every platform, so those show nothing.
+func hardwareKey(f *fields) string {
+	if f.has("require_hardware") {
+		return ""
+	}
+	for _, key := range []string{"snp_endorsements_servers", "tdx_collateral_servers", "tdx_collateral_file", "require_revocation_lists", "allow_virtual_nodes"} {
+		if f.has(key) && !f.v.fields[key].empty() {
+			return key
+		}
+	}
+	return ""
+}
+
 func readAttestation(f *fields, a *Attestation) {
+	a.HardwareKey = hardwareKey(f)
 	f.boolean("require_hardware", &a.RequireHardware)
 	f.boolean("allow_virtual_nodes", &a.AllowVirtualNodes)
 	f.str("snp_security_policy_file", &a.SecurityPolicyFile, nullable)

@@ -130,6 +130,11 @@ func translateEnclave(root *fields) (hardware bool) {
 	f.drop("type", Ignored, "has no effect: there is one type of node")
 	if platform == "Virtual" || platform == "" && (kind == "Virtual" || strings.HasSuffix(file, ".virtual.so")) {
 		f.drop("platform", Ignored, "has no effect: a node is virtual if its machine has no SEV-SNP")
+		for _, attestation := range root.below("attestation") {
+			if hardwareKey(attestation) != "" { // the file has chosen, whatever else it sets up
+				attestation.v.set("require_hardware", &value{kind: "boolean"})
+			}
+		}
 		return false
 	}
 	if !root.has("attestation") {

@@ -21,8 +21,12 @@ func TestFilesOfOtherReleasesKeepTheirMeaning(t *testing.T) {
 	}
 	hardware := top(`"attestation": {"require_hardware": true}`)
 	for name, tc := range map[string]struct{ text, same, findings string }{
-		"virtual of 3":      {top(`"enclave": {"file": "a.so", "type": "Virtual"}`), smallest, "file ignored, type ignored"},
-		"virtual of 6":      {top(`"enclave": {"type": "Release", "platform": "Virtual"}`), smallest, "type ignored, platform ignored"},
+		"virtual of 3": {top(`"enclave": {"file": "a.so", "type": "Virtual"}`), smallest, "file ignored, type ignored"},
+		"virtual of 6": {top(`"enclave": {"type": "Release", "platform": "Virtual"}`), smallest, "type ignored, platform ignored"},
+		"virtual with AMD": {
+			top(`"enclave": {"platform": "Virtual"}, "attestation": {"snp_endorsements_servers": [{"type": "AMD"}]}`),
+			top(`"attestation": {"require_hardware": false, "snp_endorsements_servers": [{"type": "AMD"}]}`), "platform ignored",
+		},
 		"SNP":               {top(`"enclave": {"platform": "SNP"}`), hardware, "platform mapped"},
 		"SGX":               {top(`"enclave": {"platform": "SGX"}`), hardware, "platform refused"},
 		"no platform":       {top(`"enclave": {"file": "a.enclave.so.signed"}`), hardware, "file ignored, platform mapped"},

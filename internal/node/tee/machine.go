@@ -1,7 +1,6 @@
 package tee
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -24,7 +23,7 @@ type Machine struct {
 	Device func() (*snp.Device, error)
 	// IsGuest reports whether the kernel knows that it runs on SEV-SNP; nil is snp.IsGuest.
 	IsGuest func() bool
-	// IsTDXGuest is the same for TDX; nil asks the kernel.
+	// IsTDXGuest is the same for TDX; nil is tdx.IsGuest.
 	IsTDXGuest func() bool
 	// TPM opens the TPM; nil is tpm.Open.
 	TPM func() (io.ReadWriteCloser, error)
@@ -102,13 +101,16 @@ func (m Machine) Find(cfg *config.Attestation, log *slog.Logger) (*Guest, error)
 	}
 	platform, request, err := m.firmware()
 	if errors.Is(err, errAbsent) {
-		platform, err = m.withoutFirmware(cfg, log, err)
+		platform, err = m.withoutFirmware(cfg, err)
 	}
 	switch {
 	case err != nil && !errors.Is(err, errAbsent):
 		return nil, fmt.Errorf("%w. To run without hardware evidence, set %s=%s", err, overrideVariable, overrideVirtual)
 	case err != nil && cfg.RequireHardware:
 		return nil, fmt.Errorf("%w, but attestation.require_hardware is true: %w", ErrNoHardware, err)
+	case err != nil && cfg.HardwareKey != "":
+		return nil, fmt.Errorf("%w, but attestation.%s is for hardware: %w. To run without hardware evidence, set attestation.require_hardware to false",
+			ErrNoHardware, cfg.HardwareKey, err)
 	case err != nil && override != "":
 		return nil, fmt.Errorf("%w, but %s is %s: %w", ErrNoHardware, overrideVariable, override, err)
 	case err != nil:
@@ -127,15 +129,12 @@ func (m Machine) Find(cfg *config.Attestation, log *slog.Logger) (*Guest, error)
 // withoutFirmware returns the platform of a process that cannot ask the CPU for reports. Outside
 // the measured image there is none: nothing has bound a launch document to the
 // TPM. A host gains nothing by that: the node's evidence then says that it is virtual.
-func (m Machine) withoutFirmware(cfg *config.Attestation, log *slog.Logger, absent error) (attest.Platform, error) {
-	const hidden = "this machine has Intel TDX, but this process cannot use " + TSMPath + ": mount configfs writable, and give the node CAP_DAC_OVERRIDE; for a packaged unit, see /usr/share/synod/systemd/tdx.conf"
-	switch inImage := cfg.LaunchDocumentSHA256 != ""; {
-	case m.isTDXGuest() && inImage:
-		return "", errors.New(hidden)
-	case m.isTDXGuest():
-		log.LogAttrs(context.Background(), slog.LevelWarn, hidden)
-		return "", absent
-	case !inImage:
+func (m Machine) withoutFirmware(cfg *config.Attestation, absent error) (attest.Platform, error) {
+	if m.isTDXGuest() {
+		return "", errors.New("this machine has Intel TDX, but this process cannot use " + TSMPath +
+			": mount configfs writable, and give the node CAP_DAC_OVERRIDE; for a packaged unit, see /usr/share/synod/systemd/tdx.conf")
+	}
+	if cfg.LaunchDocumentSHA256 == "" {
 		return "", absent
 	}
 	err := m.probeAzure()

@@ -105,20 +105,21 @@ func TestOnlyTheImageUsesATPM(t *testing.T) {
 		want           attest.Platform
 		err            string
 	}{
-		"Azure":                         {machine: simulateAzure().Machine(), image: true, want: attest.PlatformAzureCVM},
-		"Azure, outside the image":      {machine: simulateAzure().Machine()},
-		"the same, hardware required":   {machine: simulateAzure().Machine(), require: true, err: "produces no hardware evidence"},
-		"no TPM":                        {machine: with(nil, fs.ErrNotExist), image: true},
-		"a plain TPM":                   {machine: with(&simulated.TPM{}, nil), image: true},
-		"plain, hardware required":      {machine: with(&simulated.TPM{}, nil), image: true, require: true, err: "the report of an Azure confidential virtual machine: not found"},
-		"Azure without a TEE":           {machine: with(&simulated.TPM{Report: trustedLaunch}, nil), image: true},
-		"root's TPM":                    {machine: with(nil, fs.ErrPermission), image: true, err: "cannot use the TPM: permission denied"},
-		"root's TPM, outside it":        {machine: with(nil, fs.ErrPermission)},
-		"TDX with the host's TPM":       {machine: beside, image: true, want: attest.PlatformTDX},
-		"TDX, virtual is chosen":        {machine: beside, override: "Virtual"},
-		"TDX, SEV-SNP is chosen":        {machine: beside, override: "SNP", err: "this machine's platform is TDX"},
-		"TDX out of reach":              {machine: hidden},
-		"TDX out of reach in the image": {machine: hidden, image: true, err: "this machine has Intel TDX, but this process cannot use"},
+		"Azure":                           {machine: simulateAzure().Machine(), image: true, want: attest.PlatformAzureCVM},
+		"Azure, outside the image":        {machine: simulateAzure().Machine()},
+		"the same, hardware required":     {machine: simulateAzure().Machine(), require: true, err: "produces no hardware evidence"},
+		"no TPM":                          {machine: with(nil, fs.ErrNotExist), image: true},
+		"a plain TPM":                     {machine: with(&simulated.TPM{}, nil), image: true},
+		"plain, hardware required":        {machine: with(&simulated.TPM{}, nil), image: true, require: true, err: "the report of an Azure confidential virtual machine: not found"},
+		"Azure without a TEE":             {machine: with(&simulated.TPM{Report: trustedLaunch}, nil), image: true},
+		"root's TPM":                      {machine: with(nil, fs.ErrPermission), image: true, err: "cannot use the TPM: permission denied"},
+		"root's TPM, outside it":          {machine: with(nil, fs.ErrPermission)},
+		"TDX with the host's TPM":         {machine: beside, image: true, want: attest.PlatformTDX},
+		"TDX, virtual is chosen":          {machine: beside, override: "Virtual"},
+		"TDX, SEV-SNP is chosen":          {machine: beside, override: "SNP", err: "this machine's platform is TDX"},
+		"TDX out of reach":                {machine: hidden, err: "this machine has Intel TDX, but this process cannot use"},
+		"out of reach, virtual is chosen": {machine: hidden, override: "Virtual"},
+		"TDX out of reach in the image":   {machine: hidden, image: true, err: "this machine has Intel TDX, but this process cannot use"},
 	} {
 		cfg := &config.Attestation{RequireHardware: x.require}
 		if x.image {

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"os"
 	"path/filepath"
 	"time"
 
@@ -21,15 +20,11 @@ const (
 	collateralRetryInterval = 10 * time.Minute
 )
 
-// tdxGuestPath exists if the kernel has its driver for TDX, also in containers.
-const tdxGuestPath = "/sys/class/misc/tdx_guest"
-
 func (m Machine) isTDXGuest() bool {
 	if m.IsTDXGuest != nil {
 		return m.IsTDXGuest()
 	}
-	_, err := os.Lstat(tdxGuestPath)
-	return err == nil
+	return tdx.IsGuest()
 }
 
 // attestTDX returns a quote with current collateral. The firmware mutex is held.

@@ -103,6 +103,7 @@ func TestUnusableTEEIsAnError(t *testing.T) {
 		device   func() (*snp.Device, error)
 		override string
 		require  bool
+		key      string
 		guest    bool
 		found    bool
 		err      string
@@ -114,6 +115,8 @@ func TestUnusableTEEIsAnError(t *testing.T) {
 		"the module without hardware":          {tsm: loaded, device: noDevice},
 		"a directory for root, no hardware":    {tsm: forbidden, device: noDevice},
 		"no hardware, but it is required":      {tsm: none, device: noDevice, require: true, err: "this machine produces no hardware evidence, but attestation.require_hardware is true"},
+		"no hardware, but it is set up":        {tsm: none, device: noDevice, key: "tdx_collateral_file", err: "but attestation.tdx_collateral_file is for hardware"},
+		"set up, but virtual is chosen":        {tsm: none, device: noDevice, key: "tdx_collateral_file", override: "Virtual"},
 		"no hardware, but it is chosen":        {tsm: none, device: noDevice, override: "SNP", err: "but CCF_PLATFORM_OVERRIDE is SNP"},
 		"configfs-tsm":                         {tsm: g.Machine().TSM, device: noDevice, found: true, require: true},
 		"the guest device":                     {tsm: none, device: device, found: true, override: "SNP"},
@@ -130,14 +133,14 @@ func TestUnusableTEEIsAnError(t *testing.T) {
 			m := tee.Machine{TSM: x.tsm, Device: x.device, IsGuest: func() bool { return x.guest }, Web: &web{t: t}, LookupEnv: func(name string) (string, bool) {
 				return x.override, name == "CCF_PLATFORM_OVERRIDE" && x.override != ""
 			}}
-			found, err := m.Find(&config.Attestation{RequireHardware: x.require, EndorsementsServers: servers}, slog.New(slog.DiscardHandler))
+			found, err := m.Find(&config.Attestation{RequireHardware: x.require, HardwareKey: x.key, EndorsementsServers: servers}, slog.New(slog.DiscardHandler))
 			platform := attest.Platform("Unknown")
 			if x.found {
 				platform = attest.PlatformSNP
 			} else if x.err == "" {
 				platform = attest.PlatformVirtual
 			}
-			if got := m.Platform(); got != platform && !x.require {
+			if got := m.Platform(); got != platform && !x.require && x.key == "" {
 				t.Errorf("platform %s, want %s", got, platform)
 			}
 			if (found != nil) != x.found || (err == nil) != (x.err == "") || err != nil && !strings.Contains(err.Error(), x.err) {
