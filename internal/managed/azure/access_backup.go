@@ -13,10 +13,16 @@ import (
 // Backups outlive their network, and name it by a resource ID that a later network can have. So a role on
 // the ID alone is not enough. Times decide.
 
-// AllowBackup returns nil if a principal may list, download and rehearse a backup. Otherwise it returns an
+// AllowBackup returns nil if a principal may list and rehearse a backup. Otherwise it returns an
 // *Error with status 403.
 func (s *Server) AllowBackup(ctx context.Context, p Principal, action string, b model.BackupRecord) error {
 	return s.allowOnBackup(ctx, p, model.Read, action, b)
+}
+
+// AllowDownload is AllowBackup for a download. A backup has the public tables in the clear, and nodes give those
+// files only to members. So the principal must be a member or an owner.
+func (s *Server) AllowDownload(ctx context.Context, p Principal, action string, b model.BackupRecord) error {
+	return s.allowOnBackup(ctx, p, model.Govern, action, b)
 }
 
 func (s *Server) allowOnBackup(ctx context.Context, p Principal, right model.Right, action string, b model.BackupRecord) error {

@@ -101,3 +101,19 @@ func TestBackupsOfEarlierNetworks(t *testing.T) {
 	step(202, "POST", bank+"/restore"+ownQuery, `{"fileShareName":"second"}`)
 	sees("after a restore", map[string]string{"admin": "first second", "new": "second"})
 }
+
+func TestOnlyMembersAndOwnersDownloadBackups(t *testing.T) {
+	s := newService(t, func(*Config) {})
+	backup := model.BackupRecord{Share: "b", Network: base + "/bank", At: s.clock.now()}
+	for role, may := range map[string]bool{"reader": false, "operator": false, "member": true, "owner": true} {
+		name := "cert:" + role
+		err := s.Store.AddRole(t.Context(), model.RoleAssignment{Principal: name, Role: role, Scope: "/"})
+		if err != nil {
+			t.Fatal(err)
+		}
+		err = s.AllowDownload(t.Context(), Principal{Name: name}, "read", backup)
+		if (err == nil) != may {
+			t.Errorf("the role %s: %v, want a download: %t", role, err, may)
+		}
+	}
+}

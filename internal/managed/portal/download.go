@@ -13,8 +13,7 @@ import (
 // downloadWriteTimeout is how long a download may wait for its client.
 const downloadWriteTimeout = time.Minute
 
-// downloadBackup sends a backup as a tar archive. It is as public, and as encrypted, as the ledger
-// files that pages read.
+// downloadBackup sends a backup as a tar archive.
 func (p *Portal) downloadBackup(w http.ResponseWriter, r *http.Request) error {
 	n, err := p.named(r.Context(), r.PathValue("name"))
 	if err != nil {
@@ -35,7 +34,7 @@ func (p *Portal) downloadBackup(w http.ResponseWriter, r *http.Request) error {
 		return err
 	}
 	record := model.BackupRecord{Share: m.Name, Network: m.Network, At: m.UpdatedAt}
-	if err := p.auditRefusal(r.Context(), actionRead, m.Network, p.c.ARM.AllowBackup(r.Context(), sessionIn(r.Context()).who, actionRead, record)); err != nil {
+	if err := p.auditRefusal(r.Context(), actionRead, m.Network, p.c.ARM.AllowDownload(r.Context(), sessionIn(r.Context()).who, actionRead, record)); err != nil {
 		return err
 	}
 	w.Header().Set("Content-Type", "application/x-tar")

@@ -209,7 +209,9 @@ export function Backups({ n }: PageProps) {
                       >
                         Rehearse
                       </Act>
-                      <Button onPress={() => void save(b).catch(setUnsaved)}>Download</Button>
+                      <Button why={n.refused?.govern} onPress={() => void save(b).catch(setUnsaved)}>
+                        Download
+                      </Button>
                     </span>
                   ),
                 },
