@@ -42,6 +42,12 @@ cp "$tree/tests/config.jinja" "$tree/python/utils/keygenerator.sh" "$tree/python
 chmod +x "$build"/*.sh
 # Some of CCF's tests need a response before the commit, or a read without a quorum.
 [ -n "${SYNOD_DEFAULT_TIMING-}" ] || sed -i '0,/^{$/s//{"early_responses": true,/' "$build/config.jinja"
+# Before 7.0, CCF's tests fetch snapshots without a credential, and open no interface for that. SnapshotRead would
+# also change the meaning of their ranges.
+if [ "$binaries" = "$repo/bin" ] && ! grep -qs enabled_operator_features "$tree/tests/infra/interfaces.py"; then
+  opened='"enabled_operator_features": ["LedgerChunkRead"], "bind_address"'
+  sed -i "s/rpc_interfaces|tojson/&|replace('\"bind_address\"', '$opened')/" "$build/config.jinja"
+fi
 # The package's command-line tools, without installing the package.
 for tool in ccf_cose_sign1:sign_cli ccf_cose_sign1_prepare:prepare_cli ccf_cose_sign1_finish:finish_cli; do
   printf '#!/bin/sh\nexec "%s" -c "import ccf.cose; ccf.cose.%s()" "$@"\n' "$venv/bin/python3" "${tool#*:}" >"$stage/bin/${tool%:*}"

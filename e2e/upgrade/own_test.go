@@ -67,7 +67,9 @@ func (s *ownService) asMembers(args ...string) []string {
 // join starts a node of a release, which asks the node at a URL to join.
 func (s *ownService) join(bin, url string) *harness.Node {
 	command := launcher.JoinCommand(strings.TrimPrefix(url, "https://"), s.path("service_cert.pem"))
-	return harness.StartNode(s.t, filepath.Join(bin, "logging"), s.t.TempDir(), launcher.NewConfig(command))
+	cfg := launcher.NewConfig(command)
+	cfg.Set("ledger.fetch_missing_files", true)
+	return harness.StartNode(s.t, filepath.Join(bin, "logging"), s.t.TempDir(), cfg)
 }
 
 // requireRefusal demands that a node ends by itself, with a text.

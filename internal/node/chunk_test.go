@@ -151,24 +151,17 @@ func TestNodesServeLedgerChunks(t *testing.T) {
 		{"main", "/node/ledger_chunk/" + old.Name, second.Certificate(), 200},
 		{"main", "/node/ledger_chunk?since=1", own, 403},
 		{"main", "/node/ledger_chunk/" + old.Name, own, 403},
-		{"self", "/node/snapshot", second.Certificate(), 308},
-		{"self", "/node/snapshot", own, 404},
 	} {
 		if a, err := s.requestAs(x.shows, first, x.itf, "GET", x.path, ""); err != nil || a.status != x.status {
 			t.Errorf("%s on %s with a certificate: %d %.100s %v, want %d", x.path, x.itf, a.status, a.body, err, x.status)
 		}
 	}
 
-	// Snapshots are served where an interface is there for them, and only there.
-	snapshot := "/node/snapshot/" + s.committed(first)[0]
-	for path, status := range map[string]int{"/node/snapshot": 308, snapshot: 206} {
-		if a := s.request(first, "GET", path, ""); a.status != status {
-			t.Errorf("%s with SnapshotRead: %d %.100s, want %d", path, a.status, a.body, status)
-		}
-		for _, method := range []string{"GET", "HEAD"} {
-			if a := s.requestOn(first, "self", method, path, ""); a.status != 404 {
-				t.Errorf("%s %s without it: %d", method, path, a.status)
-			}
+	// Each of the two features opens snapshots.
+	for _, itf := range []string{"main", "self"} {
+		a := s.requestOn(first, itf, "GET", "/node/snapshot/"+s.committed(first)[0], "")
+		if a.status != 206 {
+			t.Errorf("a snapshot on %s: %d %.100s, want 206", itf, a.status, a.body)
 		}
 	}
 }

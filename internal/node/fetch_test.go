@@ -130,7 +130,7 @@ func TestNodeRefusesInvalidJoinResponses(t *testing.T) {
 	t.Parallel()
 	s := newService(t)
 	for name, x := range map[string]struct{ response, says string }{
-		"two releases ahead": {`{"node_status":"Trusted","network_info":{},"synod":{"version":5,"origin":1}}`, "the service uses version 5 of the join protocol, this node supports 3 to 3: upgrade one release at a time"},
+		"two releases ahead": {`{"node_status":"Trusted","network_info":{},"synod":{"version":5,"origin":1}}`, "the service uses version 5 of the join protocol, this node supports 3 to 4: upgrade one release at a time"},
 		"a service of CCF":   {`{"node_status":"Trusted","network_info":{}}`, "the service does not run Synod"},
 		"a key that is none": {`{"node_status":"Trusted","network_info":{"identity":{"priv_key":"x","cert":"y"}},"synod":{"version":3,"origin":1}}`, "service key"},
 	} {

@@ -323,9 +323,9 @@ func TestInvalidJoinRequestsAreRefused(t *testing.T) {
 		{"too much data", func(a *applicant) { a.body["node_data"] = strings.Repeat("x", 300_000) }, 413, "RequestBodyTooLarge", "shorten node_data"},
 		{"a body of another shape", func(a *applicant) { a.body["quote_info"] = 7 }, 400, "InvalidInput", ""},
 		{"a node of CCF", func(a *applicant) { delete(a.body, "synod") }, 400, "InvalidInput", "only nodes that run Synod can join"},
-		{"two releases ahead", func(a *applicant) { set(a.body, object{"oldest": 4, "newest": 5}, "synod") }, 400, "InvalidInput", "this service 3 to 3: upgrade one release at a time"},
+		{"two releases ahead", func(a *applicant) { set(a.body, object{"oldest": 5, "newest": 6}, "synod") }, 400, "InvalidInput", "this service 3 to 4: upgrade one release at a time"},
 		{"release 0.6.0", func(a *applicant) { set(a.body, object{"oldest": 1, "newest": 3}, "synod") }, 200, "", `"node_status":"Pending"`},
-		{"one release ahead", func(a *applicant) { set(a.body, object{"oldest": 3, "newest": 4}, "synod") }, 200, "", `"node_status":"Pending"`},
+		{"one release ahead", func(a *applicant) { set(a.body, object{"oldest": 4, "newest": 5}, "synod") }, 200, "", `"node_status":"Pending"`},
 	} {
 		t.Run(x.name, func(t *testing.T) {
 			a := newApplicant(t)

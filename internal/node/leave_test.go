@@ -281,6 +281,12 @@ func TestServiceSurvivesReplacementOfAllNodes(t *testing.T) {
 	if a.status != 400 || !strings.Contains(a.body, "StartupSeqnoIsOld") || !strings.Contains(a.body, "must be used instead") {
 		t.Errorf("a node without a snapshot: %d %s", a.status, a.body)
 	}
+	last := newApplicant(t) // of release 0.6.0, which gets its snapshot only by catching up
+	last.body["synod"] = object{"oldest": 3, "newest": 3}
+	a = s.apply(s.primary(), last)
+	if a.status != 200 || !strings.Contains(a.body, "Pending") {
+		t.Errorf("a node of the last release without a snapshot: %d %s", a.status, a.body)
+	}
 	for _, r := range fresh {
 		s.shows(r, 1, "one")
 		s.shows(r, 12, "during")

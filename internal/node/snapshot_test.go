@@ -178,9 +178,13 @@ func TestSnapshotsAreTakenByCountAndOnDemand(t *testing.T) {
 		{fmt.Sprintf("bytes=%d-", size+1), 0, 0, "larger than total file size"},
 		{"bytes=99999999999999999999-", 0, 0, "Unable to parse start"},
 	} {
-		a := s.request(primary, "GET", "/node/snapshot/"+name, "", "range", x.value)
-		if x.value == "" {
-			a = s.request(primary, "GET", "/node/snapshot/"+name, "")
+		var header []string
+		if x.value != "" {
+			header = []string{"range", x.value}
+		}
+		a, err := s.requestAs(clientCertificateOf(s.members[0]), primary, "main", "GET", "/node/snapshot/"+name, "", header...)
+		if err != nil {
+			t.Fatal(err)
 		}
 		if x.says != "" {
 			if a.status != 400 || !strings.Contains(a.body, "InvalidHeaderValue") || !strings.Contains(a.body, x.says) {
@@ -252,9 +256,6 @@ func TestJoinFromSnapshot(t *testing.T) {
 		r := s.join(nil)
 		startup(r, seqnoOf(newer))
 		logs(r, "Joining from snapshot", newer)
-		if got := s.committed(r); !slices.Equal(got, []string{newer}) {
-			t.Errorf("it kept %v", got)
-		}
 		joined = append(joined, r)
 	}
 	{ // the newest is corrupt
@@ -285,6 +286,9 @@ func TestJoinFromSnapshot(t *testing.T) {
 		}
 	}
 	s.trust(joined...)
+	if got := s.committed(joined[0]); !slices.Equal(got, []string{newer}) {
+		t.Errorf("it kept %v", got)
+	}
 	s.voting(6)
 	s.put(joined[0], 4, "four")
 	for _, r := range joined {

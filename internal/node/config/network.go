@@ -58,9 +58,8 @@ type Interface struct {
 	Redirections      *Redirections // nil: forward instead of redirecting
 	// Features for operators that need no authentication on this interface:
 	// `SnapshotCreate` creates snapshots on request,
-	// `LedgerChunkRead` serves ledger files, `SnapshotRead` serves snapshots. If no
-	// interface has SnapshotRead, all serve snapshots. Danger: only enable them on
-	// interfaces that only operators can reach.
+	// `LedgerChunkRead` serves ledger files and snapshots, `SnapshotRead` serves snapshots.
+	// Danger: only enable them on interfaces that only operators can reach.
 	OperatorFeatures []string
 	// Raw is the JSON object of the interface as written, with unknown keys, for endpoints
 	// that show it. It is nil for an Interface made in code.

@@ -13,7 +13,6 @@ import (
 	"slices"
 	"sync"
 
-	"synod"
 	"synod/internal/base/shortage"
 	"synod/internal/net/socket"
 	"synod/internal/node/config"
@@ -160,7 +159,7 @@ func (l *Listeners) PublishedAddresses(accepts func(name, path string) bool) (no
 		if l.cfg.Network.RPCInterfaces[name].Authority != config.AuthorityService {
 			continue
 		}
-		helps := l.ServesSnapshots(name) == nil && accepts(name, "/node/snapshot") && accepts(name, "/node/join")
+		helps := accepts(name, "/node/snapshot") && accepts(name, "/node/join")
 		if client == "" || helps {
 			client = interfaces[name].PublishedAddress
 		}
@@ -225,30 +224,14 @@ func (l *Listeners) Enables(name, feature string) bool {
 
 // Operator features of an interface (CCF: include/ccf/endpoints/operator_feature.h).
 const (
-	// ReadChunks lets anybody who reaches the interface fetch ledger chunks.
-	// Elsewhere members may.
+	// ReadChunks lets anybody who reaches the interface fetch ledger chunks, and snapshots,
+	// without which a pruned ledger is incomplete. Elsewhere members may.
 	ReadChunks = "LedgerChunkRead"
-	// ReadSnapshots makes an interface one of those that serve snapshots. If none
-	// has it, all do: nodes that join show no credentials.
+	// ReadSnapshots lets anybody who reaches the interface fetch snapshots.
 	ReadSnapshots = "SnapshotRead"
 	// CreateSnapshots lets anybody who reaches the interface trigger snapshots.
 	CreateSnapshots = "SnapshotCreate"
 )
-
-// ServesSnapshots refuses snapshots where other interfaces are there for them: public
-// maps are in the clear in them, also an application's.
-func (l *Listeners) ServesSnapshots(name string) error {
-	if l.Enables(name, ReadSnapshots) {
-		return nil
-	}
-	for other := range l.cfg.Network.RPCInterfaces {
-		if l.Enables(other, ReadSnapshots) {
-			return synod.Errorf(404, synod.CodeResourceNotFound,
-				"This interface serves no snapshots: use an interface with %s in its enabled_operator_features.", ReadSnapshots)
-		}
-	}
-	return nil
-}
 
 // netInterface is an interface as the configuration says it, with the ports
 // that were bound.

@@ -11,5 +11,5 @@
 // All but the first have goroutines, which node.Run starts. The host chooses every file, so each is
 // verified before use.
 //
-// Reading order: start_snapshot.go, snapshots.go, retry.go, catchup.go, backfill.go, scrub.go, file_api.go.
+// Reading order: start_snapshot.go, start_withheld.go, snapshots.go, retry.go, catchup.go, backfill.go, scrub.go, file_api.go.
 package filesync

@@ -125,7 +125,7 @@ const (
 // all clients, and one file at a time.
 type fileDigests struct {
 	mu    sync.Mutex
-	known map[[2]string]fileDigest // by algorithm and name; guarded by mu
+	known map[[2]string]fileDigest // by kind and name; guarded by mu
 }
 
 type fileDigest struct {
@@ -136,9 +136,18 @@ type fileDigest struct {
 
 // of returns the digest of a file in the form of RFC 8941: base64 between colons.
 func (d *fileDigests) of(f *sentFile, algorithm string) (string, error) {
+	return d.remember(f, algorithm, func(content io.ReaderAt) (string, error) {
+		h := hashes[algorithm]()
+		_, err := io.Copy(h, io.NewSectionReader(content, 0, f.size))
+		return ":" + base64.StdEncoding.EncodeToString(h.Sum(nil)) + ":", err
+	})
+}
+
+// remember returns a file's digest of one kind. It calls compute unless it knows that digest.
+func (d *fileDigests) remember(f *sentFile, kind string, compute func(io.ReaderAt) (string, error)) (string, error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	key := [2]string{algorithm, f.name}
+	key := [2]string{kind, f.name}
 	if k, ok := d.known[key]; ok && k.size == f.size && time.Since(k.at) < digestKept {
 		return k.text, nil
 	}
@@ -146,15 +155,13 @@ func (d *fileDigests) of(f *sentFile, algorithm string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	h := hashes[algorithm]()
-	_, err = io.Copy(h, io.NewSectionReader(opened, 0, f.size))
+	text, err := compute(opened)
 	if err = errors.Join(err, opened.Close()); err != nil {
 		return "", fmt.Errorf("read %s: %w", f.name, err)
 	}
 	if d.known == nil || len(d.known) == digestsMax {
 		d.known = map[[2]string]fileDigest{}
 	}
-	text := ":" + base64.StdEncoding.EncodeToString(h.Sum(nil)) + ":"
 	d.known[key] = fileDigest{text, f.size, time.Now()}
 	return text, nil
 }

@@ -1,23 +1,26 @@
 package filesync
 
 import (
+	"encoding/hex"
 	"errors"
 	"fmt"
+	"io"
+	"net/http"
+	"slices"
 	"strconv"
 
 	"synod"
 	"synod/app"
 	"synod/internal/node/core"
+	"synod/internal/node/join"
+	"synod/internal/store/ledger"
 	"synod/internal/store/snapshot"
 )
 
-// mayReadSnapshots allows trusted nodes to fetch snapshots from every interface, and others from
-// those that serve snapshots.
-func (s *FileServer) mayReadSnapshots(c *app.Context) error {
-	if s.Roster.OfTrustedNode(c.Request.ClientCert) {
-		return nil
-	}
-	return s.Listeners.ServesSnapshots(c.Request.Interface)
+// mayReadSnapshots allows the content of snapshots to all who may read the ledger, and on an interface that was opened
+// for it. Public maps are in the clear in a snapshot, including those of an application.
+func (s *FileServer) mayReadSnapshots(c *app.Context) bool {
+	return s.Listeners.Enables(c.Request.Interface, core.ReadSnapshots) || s.mayReadChunks(c) == nil
 }
 
 // inclusive reports whether since and the end of a range include their value. They do since
@@ -30,9 +33,6 @@ func (s *FileServer) inclusive(c *app.Context) bool {
 // ServeNewestSnapshot redirects to the newest snapshot after since. On a follower it redirects
 // to the primary, which has the newest one.
 func (s *FileServer) ServeNewestSnapshot(c *app.Context) error {
-	if err := s.mayReadSnapshots(c); err != nil {
-		return err
-	}
 	since := uint64(0)
 	if text, ok := c.Query("since"); ok {
 		var err error
@@ -67,11 +67,8 @@ func (s *FileServer) redirectToSelf(c *app.Context, path string) error {
 	return nil
 }
 
-// ServeSnapshot serves a part of a snapshot file.
+// ServeSnapshot serves a part of a snapshot file. A caller without a credential learns only its name, size and digest.
 func (s *FileServer) ServeSnapshot(c *app.Context) error {
-	if err := s.mayReadSnapshots(c); err != nil {
-		return err
-	}
 	name := c.Path("snapshot_name")
 	opened, err := s.Snapshots.Open(name)
 	if errors.Is(err, snapshot.ErrNotFound) {
@@ -86,10 +83,16 @@ func (s *FileServer) ServeSnapshot(c *app.Context) error {
 	}
 	c.SetHeader("accept-ranges", "bytes")
 	c.SetHeader("x-ms-ccf-snapshot-name", name)
-	if err := f.setReprDigest(c); err != nil {
+	switch {
+	case s.mayReadSnapshots(c):
+		err = f.setReprDigest(c)
+	case c.Request.Method != http.MethodHead:
+		err = s.withhold(c, f, opened.Name)
+	}
+	if err != nil {
 		return err
 	}
-	if c.Request.Method == "HEAD" {
+	if c.Request.Method == http.MethodHead {
 		f.head(c)
 		return nil
 	}
@@ -107,4 +110,36 @@ func (s *FileServer) ServeSnapshot(c *app.Context) error {
 	c.SetHeader("content-range", fmt.Sprintf("bytes %d-%d/%d", start, last, f.size))
 	f.sendBytes(c, 206, start, end)
 	return nil
+}
+
+// withhold refuses a snapshot, and tells a joining node what it needs to fetch the file later; see join.WithheldError.
+func (s *FileServer) withhold(c *app.Context, f *sentFile, name ledger.SnapshotName) error {
+	refusal := synod.Errorf(403, synod.CodeAuthorizationFailed,
+		"Snapshots need a member's certificate, or an interface with %s in its enabled_operator_features.", core.ReadSnapshots)
+	if !slices.Contains(core.TakesPart, s.State.Startup()) {
+		return refusal
+	}
+	digest, err := s.snapshotDigests.remember(f, join.DigestHeader, func(content io.ReaderAt) (string, error) {
+		return s.verifiedDigest(content, f.size, name), nil
+	})
+	if err != nil {
+		return err
+	}
+	if digest != "" {
+		c.SetHeader(join.DigestHeader, digest)
+		c.SetHeader(join.SizeHeader, strconv.FormatInt(f.size, 10))
+	}
+	return refusal
+}
+
+// verifiedDigest returns the digest in a snapshot's receipt, in hex. For a damaged or foreign file it returns "": a node
+// that relied on that file would fail only after members have voted for the node.
+func (s *FileServer) verifiedDigest(content io.ReaderAt, size int64, name ledger.SnapshotName) string {
+	for _, service := range []string{s.catchUp.Service.PEM(), s.catchUp.initial.SignedBy} {
+		proof, err := snapshot.Verify(content, size, snapshot.Trust{Service: []byte(service), Name: name})
+		if err == nil {
+			return hex.EncodeToString(proof.Digest[:])
+		}
+	}
+	return ""
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
+	"time"
 
 	"synod"
 	"synod/internal/base/ctxtime"
@@ -26,8 +27,11 @@ type StartSnapshot struct {
 	StartSnapshotDeps
 	client *join.Client
 
+	withheld *join.WithheldError // the chosen snapshot, if File comes only with FetchWithheld
+	kept     time.Time           // the last request of KeepWithheld
+
 	File     *snapshot.File // nil if there is none, or if it is no longer needed
-	SignedBy string         // PEM of the service whose node signed it; final before the node serves
+	SignedBy string         // PEM of the service whose node signed it; final before the store has a row
 	previous bool           // at a join: signedBy is an earlier service. Certificates cannot tell, because they are renewed
 	Evidence *ledger.Entry  // set for a snapshot of an earlier identity; see snapshot.Origin
 	Digest   [32]byte       // set by ChooseToJoin, or by the first LoadInto
@@ -50,13 +54,7 @@ func NewStartSnapshot(client *join.Client, deps StartSnapshotDeps) *StartSnapsho
 // ChooseToJoin chooses the newest valid snapshot for a node that joins. It first fetches the
 // service's newest one, if so configured.
 func (s *StartSnapshot) ChooseToJoin(ctx context.Context) error {
-	if s.Config.Command.Join.FetchRecentSnapshot {
-		if err := s.fetch(ctx); errors.Is(err, join.ErrNoSnapshot) {
-			s.Log.Info(ctx, "The service has no snapshot to join from", slog.String("err", err.Error()))
-		} else if err != nil {
-			s.Log.LogAttrs(ctx, slog.LevelWarn, "failed to fetch a snapshot", slog.String("err", err.Error()))
-		}
-	}
+	withheld := s.fetchRecent(ctx)
 	var digest [32]byte
 	f, refused, err := s.Snapshots.Newest(func(f *snapshot.File) error {
 		return s.tryServices(ctx, func(service string) error {
@@ -68,15 +66,38 @@ func (s *StartSnapshot) ChooseToJoin(ctx context.Context) error {
 		})
 	})
 	s.logRefused(ctx, refused)
-	if errors.Is(err, snapshot.ErrNotFound) {
+	hasNone := errors.Is(err, snapshot.ErrNotFound)
+	switch {
+	case hasNone && withheld != nil:
+		s.chooseWithheld(ctx, withheld)
+		return nil
+	case hasNone:
 		return damagedSnapshot(refused)
-	}
-	if err != nil {
+	case err != nil:
 		return err
+	case withheld != nil && withheld.Name.SeqNo > f.Name.SeqNo:
+		s.chooseWithheld(ctx, withheld)
+		return f.Close()
 	}
 	s.File, s.Seqno, s.Digest = f, f.Name.SeqNo, digest
 	s.Log.Info(ctx, "Joining from snapshot", slog.String("file", f.Path), slog.Uint64("seqno", uint64(f.Name.SeqNo)))
 	return nil
+}
+
+// fetchRecent fetches the service's newest snapshot, if so configured. If the service withholds it, the result describes it.
+func (s *StartSnapshot) fetchRecent(ctx context.Context) *join.WithheldError {
+	if !s.Config.Command.Join.FetchRecentSnapshot {
+		return nil
+	}
+	err := s.fetchNewest(ctx)
+	withheld, isWithheld := errors.AsType[*join.WithheldError](err)
+	switch {
+	case errors.Is(err, join.ErrNoSnapshot):
+		s.Log.Info(ctx, "The service has no snapshot to join from", slog.String("err", err.Error()))
+	case err != nil && !isWithheld:
+		s.Log.LogAttrs(ctx, slog.LevelWarn, "failed to fetch a snapshot", slog.String("err", err.Error()))
+	}
+	return withheld
 }
 
 // ChooseToRecover chooses the newest valid snapshot of the service to recover, if there is
@@ -180,27 +201,33 @@ func (s *StartSnapshot) Trust(f *snapshot.File) snapshot.Trust {
 	return trust
 }
 
-// fetch fetches, verifies and saves the service's newest snapshot (CCF:
-// src/snapshots/fetch.h).
-func (s *StartSnapshot) fetch(ctx context.Context) error {
+// fetchNewest fetches the service's newest snapshot (CCF: src/snapshots/fetch.h).
+func (s *StartSnapshot) fetchNewest(ctx context.Context) error {
 	j := &s.Config.Command.Join
-	client := s.client.Open()
-	defer client.CloseIdleConnections()
-	keep := func(in *snapshot.Incoming) error {
-		return s.tryServices(ctx, func(service string) error {
-			_, err := in.Keep(ctx, snapshot.Trust{Service: []byte(service)})
-			return err
-		})
-	}
 	var err error
 	for range max(j.FetchSnapshotTries, 1) {
-		_, err = s.client.Fetch(ctx, client, "https://"+j.TargetRPCAddress+"/node/snapshot", join.FetchLimit{Bytes: j.FetchSnapshotSizeMax, Key: join.LimitKey}, keep)
-		if err == nil || errors.Is(err, join.ErrNoSnapshot) || errors.Is(err, join.ErrForeign) {
+		err = s.fetch(ctx, "https://"+j.TargetRPCAddress+"/node/snapshot")
+		_, isWithheld := errors.AsType[*join.WithheldError](err)
+		if err == nil || isWithheld || errors.Is(err, join.ErrNoSnapshot) || errors.Is(err, join.ErrForeign) {
 			return err
 		}
 		if err := ctxtime.Sleep(ctx, j.FetchSnapshotWait); err != nil {
 			return err
 		}
 	}
+	return err
+}
+
+// fetch fetches, verifies and saves a snapshot. Once a snapshot is chosen, fetch accepts no other.
+func (s *StartSnapshot) fetch(ctx context.Context, url string) error {
+	client := s.client.Open()
+	defer client.CloseIdleConnections()
+	limit := join.FetchLimit{Bytes: s.Config.Command.Join.FetchSnapshotSizeMax, Key: join.LimitKey}
+	_, err := s.client.Fetch(ctx, client, url, limit, func(in *snapshot.Incoming) error {
+		return s.tryServices(ctx, func(service string) error {
+			_, err := in.Keep(ctx, snapshot.Trust{Service: []byte(service), Digest: s.Digest})
+			return err
+		})
+	})
 	return err
 }

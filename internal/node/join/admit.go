@@ -90,10 +90,10 @@ func (a *Admission) ServeJoin(c *app.Context) error {
 		// The primary may have begun earlier; if not, it has a snapshot to offer.
 		return a.Locator.RedirectToPrimary(c, "/node/join")
 	}
-	if old {
+	if old && !a.catchesUp(&in) {
 		return synod.Errorf(400, synod.CodeStartupSeqnoIsOld,
-			"Node requested to join from seqno %d which is older than this node startup seqno %d. A snapshot at least as recent as %d must be used instead.",
-			*in.StartupSeqno, a.logStart(), a.logStart())
+			"Node requested to join from seqno %d which is older than this node startup seqno %d. A snapshot at least as recent as %d must be used instead. %s",
+			*in.StartupSeqno, a.logStart(), a.logStart(), snapshotAdvice(&in))
 	}
 	id := identity.NodeIDOf(cert.PublicKey)
 	info, known, err := tables.GetJSON[tables.NodeInfo](c.Tx(), tables.Nodes, []byte(id))

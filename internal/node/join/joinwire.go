@@ -10,8 +10,11 @@ import (
 
 // SpokenJoins has the supported versions of Synod's additions to CCF's join protocol. A
 // release supports its own version and that of the last release, so that nodes can be upgraded one
-// by one. Version 3 is new in release 0.6.0.
-var SpokenJoins = Versions{Oldest: 3, Newest: 3}
+// by one. Version 3 is that of release 0.6.0.
+var SpokenJoins = Versions{Oldest: 3, Newest: fetchesWhenTrusted}
+
+// fetchesWhenTrusted is the first version in which a node understands a WithheldError.
+const fetchesWhenTrusted = 4
 
 // Versions is a range of versions.
 type Versions struct {

@@ -45,7 +45,7 @@ type FetchLimit struct {
 func (j *Client) Fetch(ctx context.Context, client *http.Client, target string, limit FetchLimit, keep func(*snapshot.Incoming) error) (ledger.SnapshotName, error) {
 	patient := *client
 	patient.Timeout = 0 // it would limit the whole response
-	source := &snapshotSource{client: &patient, target: target}
+	source := &snapshotSource{client: &patient, target: target, limit: limit}
 	resume := download.Resume(ctx)
 	file := download.NewReader(ctx, download.File{
 		Get: source.get,
@@ -85,6 +85,7 @@ var errGone = errors.New("the node no longer serves the snapshot")
 type snapshotSource struct {
 	client *http.Client
 	target string
+	limit  FetchLimit
 	found  bool // target is the file
 }
 
@@ -108,6 +109,8 @@ func (s *snapshotSource) get(ctx context.Context, at int64) (*http.Response, err
 		refusal := fmt.Errorf("%s: %w", s.target, download.Refusal(resp))
 		moved := resp.StatusCode == http.StatusPermanentRedirect || resp.StatusCode == http.StatusTemporaryRedirect
 		switch {
+		case resp.StatusCode == http.StatusForbidden && resp.Header.Get(DigestHeader) != "":
+			return nil, withheld(s.target, resp.Header, s.limit)
 		case !moved && resp.StatusCode != http.StatusNotFound:
 			return nil, refusal
 		case s.found:

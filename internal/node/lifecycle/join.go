@@ -96,6 +96,10 @@ func (j *Joiner) Join(ctx context.Context) error {
 			waiting = true
 			j.Log.Info(ctx, fmt.Sprintf("Node %s is waiting for votes of members to be trusted", j.ID.Node))
 		}
+		err = j.initial.KeepWithheld(ctx, client)
+		if err != nil {
+			return err
+		}
 		pause = backoff.Next(pause, join.FirstRetry, j.Config.Command.Join.RetryTimeout)
 		if ctxtime.Sleep(ctx, pause) != nil {
 			return nil //nolint:nilerr // the node was told to stop
@@ -115,6 +119,13 @@ func (j *Joiner) becomeReplica(ctx context.Context, response *join.Response) err
 	if _, ok := join.SpokenJoins.Agree(join.Versions{Oldest: start.Version, Newest: start.Version}); !ok {
 		return fmt.Errorf("%w: the service uses version %d of the join protocol, this node supports %d to %d: upgrade one release at a time",
 			join.ErrRefused, start.Version, join.SpokenJoins.Oldest, join.SpokenJoins.Newest)
+	}
+	err := j.initial.FetchWithheld(ctx)
+	if ctx.Err() != nil {
+		return nil //nolint:nilerr // the node was told to stop
+	}
+	if err != nil {
+		return err
 	}
 	if err := j.AcceptKeys(&network.Keys, start.Origin, network.PublicOnly); err != nil {
 		return fmt.Errorf("%w: %w", join.ErrRefused, err)

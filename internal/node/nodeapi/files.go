@@ -8,40 +8,37 @@ import (
 // fileRoutes declares the endpoints for snapshots and ledger files, with the paths of CCF 7 (CCF:
 // src/node/rpc/file_serving_handlers.h, doc/operations/ledger_snapshot.rst). Package filesync has their handlers.
 func (n *API) fileRoutes(a *app.App) {
-	// snapshotFile and ledgerFile declare GET and HEAD, and return the endpoint for GET.
-	snapshotFile := func(path string, h app.Handler) *app.Endpoint {
-		e := a.Get(path, h).NoTx().Hide()
-		a.Head(path, h).NoTx().Hide()
+	// file declares GET and HEAD, and returns the endpoint for GET.
+	file := func(path string, h app.Handler) *app.Endpoint {
+		e := a.Get(path, h, app.MemberCert, app.NoAuth).Historical().Hide()
+		a.Head(path, h, app.MemberCert, app.NoAuth).Historical().Hide()
 		return e
 	}
-	describe(snapshotFile("/snapshot", n.Files.ServeNewestSnapshot), text{
-		summary:     "Redirect to the newest snapshot",
-		description: "Only on interfaces that serve snapshots, and for trusted nodes.",
-		query:       []parameter{{"since", "only snapshots after this seqno; with SnapshotRead also at it"}},
+	describe(file("/snapshot", n.Files.ServeNewestSnapshot), text{
+		summary: "Redirect to the newest snapshot",
+		query:   []parameter{{"since", "only snapshots after this seqno; with SnapshotRead also at it"}},
 	})
-	describe(snapshotFile("/snapshot/{snapshot_name}", n.Files.ServeSnapshot), text{summary: "One snapshot file"})
+	describe(file("/snapshot/{snapshot_name}", n.Files.ServeSnapshot), text{
+		summary:     "One snapshot file",
+		description: "Needs the same rights as a ledger file, or an interface with SnapshotRead. Others learn only its name, size and digest.",
+	})
 	describe(a.Post("/snapshot:create", n.Files.ServeCreateSnapshot), text{
 		summary:     "Take a snapshot at the next signature",
 		description: "Only on interfaces with SnapshotCreate. Other nodes redirect to the primary.",
 	}).Forward(app.ForwardNever).Hide()
 
 	const access = "Needs the certificate of a member or of a trusted node, or an interface with LedgerChunkRead."
-	ledgerFile := func(path string, h app.Handler) *app.Endpoint {
-		e := a.Get(path, h, app.MemberCert, app.NoAuth).Historical().Hide()
-		a.Head(path, h, app.MemberCert, app.NoAuth).Historical().Hide()
-		return e
-	}
-	describe(ledgerFile("/ledger_chunk", n.Files.ServeFindChunk), text{
+	describe(file("/ledger_chunk", n.Files.ServeFindChunk), text{
 		summary: "Redirect to the ledger file with an entry", description: access,
 		query: []parameter{
 			{"since", "seqno of the entry; required"},
 			{"include_committed_prefix", "true: accept committed entries of an incomplete file"},
 		},
 	})
-	describe(ledgerFile("/ledger_chunk/{chunk_name}", n.Files.ServeChunk), text{summary: "One committed ledger file", description: access})
-	ledgerFile("/ledger-chunk", n.Files.ServeFindChunk) // the older spelling
-	ledgerFile("/ledger-chunk/{chunk_name}", n.Files.ServeChunk)
-	describe(ledgerFile(filesync.PrefixPath+"{chunk_name}", n.Files.ServePrefix), text{
+	describe(file("/ledger_chunk/{chunk_name}", n.Files.ServeChunk), text{summary: "One committed ledger file", description: access})
+	file("/ledger-chunk", n.Files.ServeFindChunk) // the older spelling
+	file("/ledger-chunk/{chunk_name}", n.Files.ServeChunk)
+	describe(file(filesync.PrefixPath+"{chunk_name}", n.Files.ServePrefix), text{
 		summary: "Committed entries of a ledger file that need not be complete", description: "Needs the same rights as a ledger file.",
 	})
 	get(a, "/ledger_chunks", n.Files.ListChunks, text{

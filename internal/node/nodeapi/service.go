@@ -49,12 +49,15 @@ func (n *API) network(c *app.Context) (*nodewire.Network, error) {
 
 func (n *API) previousIdentity(c *app.Context) (nodewire.PreviousIdentity, error) {
 	pem, err := onlyRow[string](c, tables.PreviousServiceIdentity, notRecovered)
+	if err != nil {
+		return nodewire.PreviousIdentity{}, err
+	}
 	out := nodewire.PreviousIdentity{PreviousServiceIdentity: pem}
 	signer := n.Initial.SignedBy
 	if signer != "" && !identity.SameKey(signer, pem) && !identity.SameKey(signer, n.Service.PEM()) {
 		out.SnapshotIdentity = signer
 	}
-	return out, err
+	return out, nil
 }
 
 func serviceConfiguration(c *app.Context) (nodewire.ServiceConfiguration, error) {
