@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"synod/app"
+	"synod/client"
 	"synod/constitutions"
 	"synod/internal/lab/testkit"
 	"synod/internal/ledgerapp"
@@ -217,4 +218,31 @@ func TestKeeperCallsItsMemberForARemovedUser(t *testing.T) {
 	s.reboot("A", "B", 'a')
 	s.holdsBack("^blocked.*would return", "k2")
 	s.until("^ready", "k0", "k1")
+}
+
+func TestOnlyMembersAndKeepersSeeTheUsersOfALedger(t *testing.T) {
+	s := newLedgerWithUsers(t, "virtual")
+	reader := wire.SpellUserID(idOfKey("reader"))
+	for name, sees := range map[string]bool{"": false, "stays": false, "writer": false, "m1": true} {
+		options := []client.Option{client.WithServiceCertificate(testkit.Must(os.ReadFile("A/cert.pem")))}
+		if name != "" {
+			options = append(options, client.WithClientCertificateFiles(name+"_cert.pem", name+"_privk.pem"))
+		}
+		cl := testkit.Must(client.Dial(s.urls[0], options...))
+		for _, path := range []string{"/node/watch?rows=access", "/node/founding?rows=access"} {
+			body := string(testkit.Must(cl.Get(t.Context(), path, nil)).Body)
+			if strings.Contains(body, reader) != sees {
+				t.Errorf("%q gets from %s: %s. Want the reader in it: %t", name, path, body, sees)
+			}
+		}
+		cl.Close()
+	}
+
+	// An administrator's changes are in no proposal, so a keeper knows them only from that list.
+	s.run(0, "keeper setup --as m1 --dir k1 --timeout 1m --interval 1m --wait 0s --policy trust.json --host m0_cert.pem", "the keeper is ready")
+	s.until("^ready", "k1")
+	s.does("m0", "entry user remove reader_cert.pem --as m0 --state none")
+	s.until("^ready", "k1")
+	s.does("m0", "entry user add reader_cert.pem --role Reader --as m0 --state none")
+	s.until("^blocked.*--lift role:Reader:"+reader, "k1")
 }

@@ -21,6 +21,8 @@ type List struct {
 	Users   []string        `json:"users,omitempty"`
 	// Ledger has the users of the ledger application, by ID.
 	Ledger map[string]LedgerUser `json:"ledger,omitempty"`
+	// Withheld says that Ledger is not the node's present list. A node shows that only to members and their keepers.
+	Withheld bool `json:"withheld,omitempty"`
 	// Proposed has the members who have suspended a user in this recovery, by UserKey or RolesKey. The vote may be over.
 	Proposed map[string][]string `json:"proposed,omitempty"`
 }

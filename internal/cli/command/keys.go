@@ -4,9 +4,12 @@ import (
 	"context"
 	"errors"
 
+	"github.com/spf13/cobra"
+
 	"synod/client"
 	"synod/internal/member/candidate"
 	"synod/internal/member/pemfile"
+	"synod/internal/member/state"
 )
 
 // OpenKeys gives a command its keyring. Its questions and its key helpers end with ctx.
@@ -39,5 +42,16 @@ func warnOfBoundShares(ctx context.Context, env *Env, cl *client.Client) {
 			Warn(env, "%s could not help in a recovery: its key helper fails at its share. If the members have passed set_bound_shares, "+
 				"they must undo that, or give it another encryption key. See docs/reference/formats/key-helpers.md#bound-shares", key.Name)
 		}
+	}
+}
+
+// credentialOf returns the first key of a command's --as.
+func (e *Env) credentialOf(cmd *cobra.Command) state.Credential {
+	return func() ([]client.Option, error) {
+		as := cmd.Flags().Lookup("as")
+		if as == nil || len(valuesOf(as)) == 0 {
+			return nil, errors.New("the command names no key")
+		}
+		return e.Keys().ClientCertificate(valuesOf(as)[0])
 	}
 }

@@ -56,13 +56,29 @@ func (b *Baseline) SeeAccess(w *founding.Watch) {
 	if was != nil && was.Statement == now.Statement && was.At.SeqNo > now.Committed.SeqNo {
 		return
 	}
-	if was != nil && was.Holders != nil && w.Holders != nil && was.precedes(now) {
+	next := &Access{Holders: w.Holders, Tables: now.Tables, Statement: now.Statement, At: now.Committed}
+	follows := was != nil && was.Holders != nil && w.Holders != nil && was.precedes(now)
+	if follows && w.Holders.Withheld {
+		next.keepRoles(was)
+	}
+	if next.Holders != nil && next.Holders.Withheld {
+		next.Tables.Access = "unread" // so that the next visit asks again
+	}
+	if follows {
 		gone := rightsIn(was.Holders)
-		left := rightsIn(w.Holders)
+		left := rightsIn(next.Holders)
 		maps.DeleteFunc(gone, func(right Ban, _ bool) bool { return left[right] })
 		b.ban(slices.SortedFunc(maps.Keys(gone), compareBans), "")
 	}
-	b.Access = &Access{Holders: w.Holders, Tables: now.Tables, Statement: now.Statement, At: now.Committed}
+	b.Access = next
+}
+
+// keepRoles fills in roles that a node has withheld. They are not removed, and the next whole list shows which are.
+func (a *Access) keepRoles(was *Access) {
+	list := *a.Holders
+	list.Ledger = was.Holders.Ledger
+	list.Withheld = was.Holders.Withheld || was.Tables.Access != a.Tables.Access
+	a.Holders = &list
 }
 
 // SeeRoles takes a change of a ledger's user that this device has made itself. It returns the removals that this undoes.
@@ -171,7 +187,11 @@ func (b *Baseline) Returned() []Return {
 	if b.Access == nil || b.Access.Holders == nil {
 		return nil
 	}
-	return b.returnsIn(b.Access.Holders)
+	list := *b.Access.Holders
+	if list.Withheld {
+		list.Ledger = nil // it may be from before the removal
+	}
+	return b.returnsIn(&list)
 }
 
 func (b *Baseline) returnsIn(list *holders.List) []Return {
@@ -265,6 +285,9 @@ func (r *review) compareRemovals() {
 		r.doubtUnlisted()
 		return
 	}
+	if list.Withheld {
+		r.doubtWithheld()
+	}
 	proposer := slices.IndexFunc(r.known.Members, func(m synod.MemberID) bool { return list.Members[string(m)] })
 	isOwn := func(id string) bool { return slices.Contains(r.known.Members, synod.MemberID(id)) }
 	var users []majority.Action
@@ -286,16 +309,33 @@ func (r *review) compareRemovals() {
 	}
 }
 
-// doubtUnlisted is for a node up to 0.6.0, which neither lists holders nor suspends them. With the tables that the
-// member knows, it has the holders that the member has seen.
-func (r *review) doubtUnlisted() {
-	removals := r.baseline.Removals()
-	if r.Lost == 0 && !slices.ContainsFunc(r.Changed, func(g TableGroup) bool { return g.Name != groupJoinPolicy }) {
-		removals = nil
-		for _, back := range r.baseline.Returned() {
-			removals = append(removals, back.Removals...)
-		}
+// mayBeUndone is for a node that does not list holders. With the tables that the member knows, the node has the holders
+// that the member has seen.
+func (r *review) mayBeUndone() []Ban {
+	if r.Lost != 0 || slices.ContainsFunc(r.Changed, func(g TableGroup) bool { return g.Name != groupJoinPolicy }) {
+		return r.baseline.Removals()
 	}
+	var removals []Ban
+	for _, back := range r.baseline.Returned() {
+		removals = append(removals, back.Removals...)
+	}
+	return removals
+}
+
+// doubtWithheld is for a member who has not shown its certificate, for example because it signs offline.
+func (r *review) doubtWithheld() {
+	roles := slices.DeleteFunc(r.mayBeUndone(), func(b Ban) bool { return b.Kind != banRole })
+	if len(roles) > 0 {
+		doubt := finding(Returns, "the node shows the ledger's users only to a member's key, so these removals may be undone: %s. "+
+			"Approve with your key at hand, or remove these roles again after the opening", List(roles))
+		doubt.Bans = Names(roles)
+		r.doubt(doubt)
+	}
+}
+
+// doubtUnlisted is for a node up to 0.6.0, which neither lists holders nor suspends them.
+func (r *review) doubtUnlisted() {
+	removals := r.mayBeUndone()
 	if len(removals) > 0 {
 		doubt := finding(Returns, "the node does not show who has access, and would refuse none of those whose removal you have seen: %s. "+
 			"Have the operator recover with the present release", List(removals))

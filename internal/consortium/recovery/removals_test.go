@@ -61,3 +61,21 @@ func TestDemotedUserKeepsItsWeakerRoleWithoutAList(t *testing.T) {
 		t.Errorf("the proposal leaves %s, want [Reader]", got)
 	}
 }
+
+func TestWithheldRolesAreNotRemoved(t *testing.T) {
+	var b Baseline
+	see := func(digest string, list holders.List) {
+		b.SeeAccess(&founding.Watch{Anchor: founding.Anchor{Tables: founding.Digests{Access: digest}}, Holders: &list})
+	}
+	see("1", holders.List{Ledger: map[string]holders.LedgerUser{"gone": {Roles: []string{"Reader"}}, "stays": {Roles: []string{"Reader"}}}})
+	see("2", holders.List{Withheld: true})
+	isRead := b.Access.IsOf(&founding.Anchor{Tables: founding.Digests{Access: "2"}})
+	if len(b.Removals()) > 0 || isRead {
+		t.Errorf("after a list without roles: the removals %v, and the list counts as read: %t", b.Removals(), isRead)
+	}
+	see("2", holders.List{Ledger: map[string]holders.LedgerUser{"stays": {Roles: []string{"Reader"}}}})
+	got := b.Removals()
+	if len(got) != 1 || got[0].Value != "gone" {
+		t.Errorf("after the whole list: the removals %v, want that of gone", got)
+	}
+}

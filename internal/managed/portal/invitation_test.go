@@ -261,3 +261,21 @@ func TestFounderKeyIsOnlyAMember(t *testing.T) {
 		t.Errorf("got refusals %v, want all but govern", view.Refused)
 	}
 }
+
+func TestOperatorAsksWhoHasAccessOnlyForMembers(t *testing.T) {
+	s := newService(t, func(w http.ResponseWriter, _ *http.Request) { _, _ = w.Write([]byte("as anybody")) })
+	owner := s.signIn()
+	for _, test := range []struct{ role, path, want string }{
+		{"member", "founding?rows=access", "as the operator"},
+		{"member", "ledger_chunks?rows=access", "as anybody"},
+		{"reader", "founding?rows=access", "as anybody"},
+	} {
+		secret, _ := s.invite(owner, `{"name":"Contoso","role":"`+test.role+`"}`)
+		in := map[string]any{"invitation": secret, "member": newBrowserKey(t).prove(t, s.url, s.challenge())}
+		resp, _ := s.ask("POST", "/portal/v1/session", body(t, in), "Origin", s.url, "Content-Type", "application/json")
+		got := s.want(http.StatusOK, "GET", "/portal/v1/networks/net-1/node/primary/node/"+test.path, "", "Cookie", cookieOf(resp))
+		if got != test.want {
+			t.Errorf("%s for a %s: asked %s, want %s", test.path, test.role, got, test.want)
+		}
+	}
+}

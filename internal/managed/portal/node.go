@@ -13,6 +13,7 @@ import (
 
 	"synod"
 	"synod/client"
+	"synod/internal/base/holders"
 	"synod/internal/base/oldest"
 	"synod/internal/managed/model"
 )
@@ -47,7 +48,7 @@ var (
 )
 
 // node passes a request to a node of a network: any, the primary, or one by its
-// ID. No cookie, token or right of ours goes with it.
+// ID. No cookie or token goes with it, and a right of ours only in holdersFor.
 func (p *Portal) node(w http.ResponseWriter, r *http.Request) error {
 	n, err := p.named(r.Context(), r.PathValue("name"))
 	if err != nil {
@@ -61,12 +62,37 @@ func (p *Portal) node(w http.ResponseWriter, r *http.Request) error {
 		return &problem{http.StatusForbidden, "NotPassed", "Request not forwarded. The portal forwards reads of /gov and /node, and signed requests to /gov."}
 	}
 	if get {
+		list := p.holdersFor(r, n, path)
+		if list != nil {
+			w.Header().Set("Content-Type", "application/json")
+			_, _ = w.Write(list)
+			return nil
+		}
 		_, err := p.pass(w, r, n, client.Request{Method: r.Method, Path: "/" + path, Header: http.Header{}})
 		return err
 	}
 	result, err := p.passSigned(w, r, n, path)
 	p.auditSigned(r.Context(), n, path, result, err)
 	return err
+}
+
+// holdersFor responds to a member's page that asks who has access to a recovering service. Nodes show a ledger's users only
+// to members, and a page has no connection of its own until the service is open. So the operator member asks.
+// For other requests, and after a failure, the result is nil: the page then gets what anybody gets.
+func (p *Portal) holdersFor(r *http.Request, n model.Network, path string) []byte {
+	if path != "node/founding" || r.URL.RawQuery != "rows="+holders.Group || p.c.AskNode == nil {
+		return nil
+	}
+	refusal := p.allow(r.Context(), model.Govern, actionGovern, n.ID.ResourceID())
+	address, err := addressOf(n, r.PathValue("which"))
+	if refusal != nil || err != nil {
+		return nil
+	}
+	body, err := p.c.AskNode(r.Context(), n, address, "/"+path+"?"+r.URL.RawQuery)
+	if err != nil {
+		return nil
+	}
+	return body
 }
 
 // passSigned passes what a member has signed, for those who may bring it.

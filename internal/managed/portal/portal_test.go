@@ -71,6 +71,9 @@ func newService(t *testing.T, node http.HandlerFunc) *service {
 			return backup.Dirs{Ledgers: []string{filepath.Join("..", "..", "store", "check", "testdata", "ledger")}, Unfinished: true}, nil
 		},
 	}
+	s.config.AskNode = func(context.Context, model.Network, string, string) ([]byte, error) {
+		return []byte("as the operator"), nil
+	}
 	files := t.TempDir()
 	if s.config.Notifier, err = notify.New(t.Context(), notify.Options{Document: store.Document("notifications"), Log: s.config.Logger}); err != nil {
 		t.Fatal(err)

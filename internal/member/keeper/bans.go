@@ -5,10 +5,12 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+	"time"
 
 	"synod/client"
 	"synod/internal/consortium/delegation"
 	"synod/internal/consortium/recovery"
+	"synod/internal/crypto/identity"
 	"synod/internal/member/monitor"
 )
 
@@ -164,4 +166,17 @@ func Lift(ctx context.Context, o Options, names []string) error {
 		}
 	}
 	return o.ownState().Lift(ctx, key, names)
+}
+
+// certificateFor returns the options that show the keeper's key in TLS. Nodes look only at the key, which the delegation names.
+func certificateFor(keyPEM []byte) ([]client.Option, error) {
+	key, err := identity.ParseKeyPEM(keyPEM)
+	if err != nil {
+		return nil, err
+	}
+	der, err := identity.SelfSigned(key, identity.SelfSignedRequest{Subject: "CN=keeper", NotBefore: time.Now(), Days: 1})
+	if err != nil {
+		return nil, err
+	}
+	return []client.Option{client.WithClientKey([]byte(identity.CertPEM(der)), key)}, nil
 }

@@ -19,6 +19,7 @@ import (
 	"synod/internal/consortium/delegation"
 	"synod/internal/crypto/trusted"
 	"synod/internal/member/monitor"
+	"synod/internal/member/state"
 	"synod/internal/store/keyfile"
 	"synod/internal/trust/evidence"
 )
@@ -37,6 +38,7 @@ type Keeper struct {
 	options       Options
 	settings      *stored
 	signer        client.Signer
+	credential    state.Credential
 	encryptionKey crypto.Decrypter // nil for a member without a share
 	hosts         []string         // the fingerprints of Settings.Hosts
 	trust, code   *evidence.Policy
@@ -150,6 +152,7 @@ func load(o Options, settings *stored) (*Keeper, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w: run synod keeper setup again", o.Dir, err)
 	}
+	k.credential = func() ([]client.Option, error) { return certificateFor(key) }
 	for _, cert := range settings.Hosts {
 		host, err := trusted.Parse([]byte(cert))
 		if err != nil {
@@ -181,6 +184,7 @@ func (k *Keeper) SetURLs(urls []string) { k.settings.URLs = urls }
 // Round polls the service, takes the next step of a recovery if it is lost, and reports. An error ends the keeper.
 func (k *Keeper) Round(ctx context.Context) (Outcome, error) {
 	defer k.closeNodes()
+	ctx = state.WithCredential(ctx, k.credential)
 	began := k.options.now()
 	poll, unsaved := k.monitor.Poll(ctx)
 	if poll.State == nil {

@@ -2,7 +2,6 @@ package records
 
 import (
 	"context"
-	"net/http"
 	"time"
 
 	"synod/client"
@@ -44,7 +43,7 @@ func askOnce[T any](ctx context.Context, cl *client.Client, decide func(*evidenc
 		if failure != nil {
 			return
 		}
-		response, err := cl.Do(ctx, client.Request{Method: http.MethodGet, Path: path})
+		response, err := state.Get(ctx, cl, path)
 		if response == nil {
 			failure = err
 			return

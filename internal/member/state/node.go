@@ -56,9 +56,14 @@ func watchFrom(ctx context.Context, cl *client.Client, path string, least synod.
 		return nil, err
 	}
 	for {
-		w := &founding.Watch{}
-		if _, err := cl.Get(ctx, path, w); err != nil {
+		resp, err := Get(ctx, cl, path)
+		if err != nil {
 			return nil, err
+		}
+		w := &founding.Watch{}
+		err = json.Unmarshal(resp.Body, w)
+		if err != nil {
+			return nil, fmt.Errorf("%s sends an invalid response to %s: %w", cl.URL(), path, err)
 		}
 		if w.Root == nil || w.Root.TxID != w.Anchor.Committed || w.Anchor.ServiceKey != key {
 			return nil, fmt.Errorf("%s reports a committed state that does not match its signed root or its identity", cl.URL())

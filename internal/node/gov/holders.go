@@ -1,21 +1,31 @@
 package gov
 
 import (
+	"bytes"
+	"crypto/x509"
 	"encoding/json"
 
+	"synod"
 	"synod/app"
 	"synod/internal/base/holders"
+	"synod/internal/crypto/identity"
 	"synod/internal/store/tables"
 )
 
 // Holders lists who has access, so that members see removals, and what a recovery would undo of them.
-func Holders(tx app.Tx) (*holders.List, error) {
+// caller is the certificate of the connection, or nil. All but the ledger's users is also in the public routes of /gov.
+func Holders(tx app.Tx, caller []byte) (*holders.List, error) {
 	service, _, err := serviceOf(tx)
 	if err != nil {
 		return nil, err
 	}
 	all, _ := readSuspensions(tx) // an unreadable row suspends nobody
-	list := &holders.List{Members: voters(tx), Ledger: ledgerUsers(tx), Proposed: map[string][]string{}}
+	list := &holders.List{Members: voters(tx), Proposed: map[string][]string{}}
+	hasLedgerUsers := tx.Len(holders.Granted)+tx.Len(holders.Assigned) > 0
+	list.Withheld = hasLedgerUsers && !isMemberOrKeeper(tx, caller)
+	if !list.Withheld {
+		list.Ledger = ledgerUsers(tx)
+	}
 	tx.ForEach(tables.UserCerts, func(id, _ []byte) bool {
 		list.Users = append(list.Users, string(id))
 		return true
@@ -28,6 +38,21 @@ func Holders(tx app.Tx) (*holders.List, error) {
 		}
 	}
 	return list, nil
+}
+
+// isMemberOrKeeper reports whether a certificate is a member's, or has the key of a member's present keeper.
+func isMemberOrKeeper(tx app.Tx, der []byte) bool {
+	cert, err := x509.ParseCertificate(der)
+	if err != nil {
+		return false
+	}
+	found := tx.Has(tables.MemberCerts, []byte(identity.MemberIDOf(der)))
+	tx.ForEach(tables.MemberCerts, func(id, _ []byte) bool {
+		_, d, _ := tables.DelegationOf(tx, synod.MemberID(id)) // an unreadable row names no keeper
+		found = found || (d != nil && bytes.Equal(d.Key, cert.RawSubjectPublicKeyInfo))
+		return !found
+	})
+	return found
 }
 
 // ledgerUsers reads the tables as the ledger application does: of a user's two rows, the later one holds.

@@ -57,7 +57,7 @@ func (n *API) founding(c *app.Context) (*founding.Answer, error) {
 		state.Release()
 	}
 	if groups == holders.Group {
-		out.Holders, err = gov.Holders(c.Tx())
+		out.Holders, err = gov.Holders(c.Tx(), callerOf(c))
 	}
 	if err != nil {
 		return nil, err

@@ -9,6 +9,7 @@ import (
 	"synod"
 	"synod/app"
 	"synod/internal/base/holders"
+	"synod/internal/node/auth"
 	"synod/internal/node/core"
 	"synod/internal/node/gov"
 	"synod/internal/node/lifecycle"
@@ -21,7 +22,7 @@ import (
 func (n *API) watchRoutes(a *app.App) {
 	get(a, "/watch", n.watch, text{
 		summary: "Committed anchor with its signed root, and the last writes to rules and nodes",
-		query:   []parameter{{"rows", "true adds the rows of the constitution, the members, the join policy and the application; or a list of groups, with commas; or access, for who has access"}},
+		query:   []parameter{{"rows", "true adds the rows of the constitution, the members, the join policy and the application; or a list of groups, with commas; or access, for who has access. A ledger's users need the certificate of a member or a keeper"}},
 	}).NoTx().Hide()
 }
 
@@ -46,11 +47,19 @@ func (n *API) watch(c *app.Context) (*founding.Watch, error) {
 			addRows(w, state, rows)
 		}
 		if err == nil && rows == holders.Group && state.Len(holders.Assigned)+state.Len(tables.UserCerts) <= holdersMax {
-			w.Holders, err = gov.Holders(state)
+			w.Holders, err = gov.Holders(state, callerOf(c))
 		}
 		state.Release()
 		return w, err
 	}
+}
+
+// callerOf returns the certificate of a request, unless a web page of another site has made the browser show it.
+func callerOf(c *app.Context) []byte {
+	if auth.FromOtherSite(c.Request) {
+		return nil
+	}
+	return c.Request.ClientCert
 }
 
 // holdersMax bounds what each member fetches and saves after a change of users.

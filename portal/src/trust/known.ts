@@ -2,6 +2,7 @@
 import { GOV, type Member } from '../api/portal'
 import { withAnchor, type Anchor } from '../crypto/anchor'
 import * as db from '../crypto/db'
+import { isLocked } from '../crypto/unlocked'
 import { fingerprintOf } from '../crypto/x509'
 import { isOperator } from '../operator'
 import { learn, learnAccess } from './learn'
@@ -28,7 +29,8 @@ export async function noteLastState(network: string) {
   const hasLearned = await learn(network, pin.key, isDue)
   if (!isDue && !hasLearned) return
   await keepRows(network, (await allSeen())[pin.key])
-  await learnAccess(network, pin.key)
+  const member = keys.find(k => k.network.toLowerCase() === network.toLowerCase() && !isLocked(k))
+  await learnAccess(network, pin.key, member)
 }
 
 async function askNode(network: string, pin: db.Pin, asked: { at: number; members?: string }) {

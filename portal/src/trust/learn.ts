@@ -3,6 +3,7 @@
 import { GOV, type Proposal } from '../api/portal'
 import type { Anchor } from '../crypto/anchor'
 import { text } from '../crypto/bytes'
+import type { Held } from '../crypto/keys'
 import { direct, readJSON, relayed, type Reader } from './node'
 import { allSeen, baselineAfter, changeLearned, learned, seqnoOf, type Learned, type OwnVote } from './seen'
 
@@ -92,13 +93,15 @@ export async function learn(network: string, key: string, again: boolean): Promi
 }
 
 // learnAccess reads who has access, if the digests say that this has changed. Whoever has lost it is removed.
-export async function learnAccess(network: string, key: string): Promise<void> {
+// A node shows the users of a ledger only to a member, whose key must be unlocked.
+export async function learnAccess(network: string, key: string, member?: Held): Promise<void> {
   const { anchor, baseline } = (await allSeen())[key] ?? {}
   const known = baseline?.access
   if (!anchor) return
   const isSame = (group: 'members' | 'users' | 'access') => known?.tables[group] === anchor.tables[group]
   if (known?.statement === anchor.statement && isSame('members') && isSame('users') && isSame('access')) return
-  const read = readJSON<Watch & { holders?: object }>(direct(network, key), '/node/watch?rows=access')
+  const node = direct(network, key, undefined, member)
+  const read = readJSON<Watch & { holders?: object }>(node, '/node/watch?rows=access')
   const access = await read.catch(() => undefined) // the next visit asks again
   if (!access?.holders || access.anchor.service_key !== key) return
   await changeLearned(key, async now => ({ ...now, baseline: await baselineAfter(key, { access }) }))

@@ -2,6 +2,7 @@
 import { Problem, sessionHeader } from '../api/http'
 import * as api from '../api/portal'
 import { text, utf8, type Bytes } from '../crypto/bytes'
+import type { Held } from '../crypto/keys'
 
 export type Reader = (path: string) => Promise<{ status: number; body: Bytes; headers?: Record<string, string> }>
 
@@ -27,14 +28,15 @@ export const relayed =
 
 // direct reads from a node of the service with this key, through TLS that ends in this browser. The managed
 // service opens such tunnels only to an open service, and only for those who may govern it. A key that is not
-// pinned needs its certificate.
+// pinned needs its certificate. With a member, the connection has that member’s certificate.
 export const direct =
-  (network: string, key: string, certificate?: string): Reader =>
+  (network: string, key: string, certificate?: string, member?: Held): Reader =>
   async target => {
     const { call } = await import('../call/call')
     const r = await call(
       { name: network, status: {}, key, certificate },
       { method: 'GET', target, headers: [], body: utf8('') },
+      member,
     )
     if (r.cut) throw new Error(`The node’s response to ${target} is incomplete. Try again, or use the command line.`)
     return r
