@@ -233,6 +233,54 @@ const actions = new Map();
     return count;
   }
 
+  // The recovery threshold rises with the number of share holders. It cannot count on a member who may
+  // never activate. So an admission only lists the member here, and the node raises the threshold at the activation.
+  const NEW_HOLDERS = "synod.new_share_holders";
+  // A proposal that sets the threshold has chosen it for the members whom it admits too.
+  const proposalsWithThreshold = new Set();
+
+  const keysOf = (table) => {
+    const keys = [];
+    gov(table).forEach((_, key) => keys.push(ccf.bufToStr(key)));
+    return keys;
+  };
+  const isActive = (id) => row.get("members.info", id)?.status === "Active";
+  const isParticipant = (id) =>
+    gov("members.encryption_public_keys").has(row.key(id)) && (row.get("members.info", id)?.recovery_role ?? "Participant") === "Participant";
+  const participants = () => keysOf("members.encryption_public_keys").filter(isParticipant);
+
+  function dropNewHolder(id) {
+    if (gov(NEW_HOLDERS).has(row.key(id))) row.drop(NEW_HOLDERS, id);
+  }
+
+  // followHolder fits the threshold to a member who has just been set. isNew says that the
+  // threshold has not counted this member, or the one that it replaces, before.
+  function followHolder(id, isNew, proposalId) {
+    if (!isNew || !isParticipant(id) || proposalsWithThreshold.has(proposalId)) return dropNewHolder(id);
+    if (!isActive(id) || serviceInfo().status !== "Open") return row.put(NEW_HOLDERS, proposalId ?? "", id);
+    const majority = Math.min(Math.floor(participants().filter(isActive).length / 2) + 1, 254);
+    if (majority > serviceConfig().recovery_threshold) configure({ recovery_threshold: majority });
+  }
+
+  // keepEnoughHolders throws if a member who has lost its share leaves too few.
+  function keepEnoughHolders() {
+    const left = participants().length;
+    const threshold = serviceConfig().recovery_threshold;
+    if (threshold > Math.max(left, 1)) {
+      throw new Error(`Number of recovery members (${left}) would be less than recovery threshold (${threshold}): lower the threshold first`);
+    }
+  }
+
+  // configureByVote is configure for a change that members have written.
+  function configureByVote(change, proposalId) {
+    configure(change);
+    if (!given(change.recovery_threshold) || proposalId === undefined) return;
+    proposalsWithThreshold.add(proposalId);
+    for (const id of keysOf(NEW_HOLDERS)) {
+      if (isActive(id) || row.get(NEW_HOLDERS, id) === proposalId) row.drop(NEW_HOLDERS, id);
+    }
+  }
+
   // allowedDays returns how long a certificate is to be valid.
   function allowedDays(asked, subject) {
     const most = serviceConfig()[`maximum_${subject}_certificate_validity_days`] ?? 365;
@@ -282,11 +330,14 @@ const actions = new Map();
   function configure(change) {
     const config = serviceConfig();
     const moved = movesThreshold(config, change);
+    const rises = moved && change.recovery_threshold > config.recovery_threshold;
     for (const [name, value] of Object.entries(change)) {
       if (given(value)) config[name] = value;
     }
     row.put("service.config", config);
-    if (moved) ccf.node.triggerRecoverySharesRefresh();
+    // The earlier shares stay in the ledger, so more shares must protect a new secret.
+    if (rises && serviceInfo().status === "Open") ccf.node.triggerLedgerRekey();
+    else if (moved) ccf.node.triggerRecoverySharesRefresh();
   }
 
   // setData sets the data in one row. Without data it removes the field.
@@ -470,7 +521,7 @@ const actions = new Map();
 
     set_recovery_threshold: {
       check: wants({ recovery_threshold: kind.between(1, 254) }),
-      run: (args) => configure({ recovery_threshold: args.recovery_threshold }),
+      run: (args, proposalId) => configureByVote({ recovery_threshold: args.recovery_threshold }, proposalId),
     },
 
     // Synod's own: whether nodes may keep the service's keys on their disks, sealed
@@ -536,7 +587,7 @@ const actions = new Map();
         }
         wants(settings)(args);
       },
-      run: configure,
+      run: configureByVote,
     },
 
     set_service_certificate_validity: {
@@ -572,9 +623,12 @@ const actions = new Map();
           if (given(args.replaces)) replacedMember(args);
         },
       ),
-      run(args) {
+      run(args, proposalId) {
         const old = given(args.replaces) ? replacedMember(args) : undefined;
         const id = ccf.pemToId(args.cert);
+        const party = old === undefined ? id : args.replaces;
+        const wasParticipant = isParticipant(party);
+        const isNewHolder = !wasParticipant || gov(NEW_HOLDERS).has(row.key(party));
         text.put("members.certs", id, args.cert);
         if (args.encryption_pub_key) text.put("members.encryption_public_keys", id, args.encryption_pub_key);
         else row.drop("members.encryption_public_keys", id);
@@ -593,6 +647,8 @@ const actions = new Map();
         const signature = ccf.kv["public:ccf.internal.signatures"].get(ONLY);
         const root = signature === undefined ? "" : ccf.bufToJsonCompatible(signature).root;
         row.put("members.acks", { state_digest: root }, id);
+        followHolder(id, isNewHolder, proposalId);
+        if (wasParticipant && !isParticipant(party)) keepEnoughHolders();
         if (old === undefined) return;
         dropProposalsOf(args.replaces);
         // If the old key has a share, its removal issues new ones.
@@ -625,6 +681,7 @@ const actions = new Map();
         }
         for (const table of ["info", "encryption_public_keys", "certs", "acks"]) row.drop(`members.${table}`, id);
         row.drop("history", id);
+        dropNewHolder(id);
         // The removed member held a share, and must not be able to read later data.
         if (recovers) ccf.node.triggerLedgerRekey();
       },

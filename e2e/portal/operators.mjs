@@ -40,10 +40,9 @@ async function follow(who, link, says) {
   await accept(who, says)
 }
 
-// requireBothShares keeps the founder's share from ending a recovery before the member has submitted hers.
-async function requireBothShares() {
-  await founder.front().goto(`${origin}/portal/networks/bank/proposals/new?action=set_recovery_threshold`)
-  await founder.page.getByLabel('Shares needed').fill('2')
+// voteTogether passes a proposal that needs both members. Since the member has joined, so does a recovery.
+async function voteTogether() {
+  await founder.front().goto(`${origin}/portal/networks/bank/proposals/new?action=trigger_ledger_rekey`)
   await founder.button('Propose').click()
   await founder.sign('Propose and accept')
   await member.review()
@@ -87,7 +86,7 @@ try {
   await follow(member, links[0], ['keeps accounts', 'Synod managed service, alice'])
   await propose(founder, member)
   await member.activated()
-  await requireBothShares()
+  await voteTogether()
   await comeBack(member)
   await member.openNetwork()
 

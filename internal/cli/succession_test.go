@@ -279,11 +279,11 @@ func TestSigningFollowsTheReplacementOfAllMembers(t *testing.T) {
 	l := newLineage(t)
 	for i, voters := range []string{" --as m1 --as m2", " --as n0 --as m2", " --as n0 --as n1"} {
 		old, next := fmt.Sprintf("m%d", i), fmt.Sprintf("n%d", i)
-		share := ""
-		if i == 0 {
-			share = " --arg encryption_pub_key=@m0_enc_pubk.pem"
+		admit := "proposal create --vote --action set_member --arg cert=@" + next + "_cert.pem"
+		if i == 0 { // n0 takes the only share over
+			admit = "member add n0_cert.pem --encryption-key m0_enc_pubk.pem --recovery-threshold keep --yes"
 		}
-		l.run(0, "proposal create --vote --action set_member --arg cert=@"+next+"_cert.pem"+share+voters, `\+ `+next)
+		l.run(0, admit+voters, `\+ `+next)
 		l.run(0, "member activate --as "+next, "")
 		// The last ballot is that of the member who leaves.
 		l.run(0, "proposal create --vote --action remove_member --arg member_id="+l.idOf(old)+voters+" --as "+old, `- `+old)

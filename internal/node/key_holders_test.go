@@ -199,7 +199,7 @@ func TestResumeHidesNoConstitution(t *testing.T) {
 	testkit.NoError(t, err)
 
 	// Too few members are active for new shares.
-	s.pass(client.Action{Name: "set_member", Args: object{"cert": s.members[2].CertPEM}})
+	s.pass(s.setAgain(2, shareKeys()[2].public))
 	s.pass(client.Action{Name: "set_constitution", Args: object{"constitution": *first.Constitution + "// the host's"}})
 	s.pass(client.Action{Name: "set_constitution", Args: object{"constitution": *first.Constitution}})
 	s.allCommitted()

@@ -40,6 +40,7 @@ var afterRecovery = map[string]string{
 	tables.SNPHostData:          inDigest,
 	tables.SNPUVMEndorsements:   inDigest,
 	tables.SNPTCBVersions:       inDigest,
+	tables.NewShareHolders:      inDigest,
 	tables.SNPChips:             inDigest,
 	tables.SNPPlatformFlags:     inDigest,
 	tables.TDXMeasurements:      inDigest,

@@ -9,6 +9,7 @@ import (
 
 	"synod"
 	"synod/client"
+	"synod/constitutions"
 	"synod/examples/logging/logapp"
 	"synod/internal/consortium/readers"
 	"synod/internal/lab/testkit"
@@ -175,12 +176,13 @@ func TestWhoCanReadFollowsTheSharesOnHardware(t *testing.T) {
 	s.wantReadersTrue(t)
 }
 
-// Virtual nodes do not change the ledger secret with the threshold.
+// Under the constitutions of CCF and of earlier releases, virtual nodes do not change the ledger secret with the threshold.
 func TestWhoCanReadCountsEarlierSharesOfTheSameSecret(t *testing.T) {
 	tier.Check(t)
 	t.Parallel()
 	s := newService(t)
 	s.app = logapp.New()
+	s.write("constitution.js", strings.Replace(constitutions.Default(), "const rises = moved &&", "const rises = false &&", 1))
 	s.launch(s.startCommand(), s.directories())
 	s.open()
 	threshold := func(n int) client.Action {

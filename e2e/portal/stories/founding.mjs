@@ -47,7 +47,7 @@ export async function founding() {
   await bob.votes('Accept', () => bob.studies('admission'))
   truth.proposals[shownProposal(bob)] = 'Accepted'
   await carol.activated()
-  await carol.sees('1 for recovery shares (2 of 3 needed)') // the admission has raised the threshold
+  await carol.sees('1 for recovery shares (2 of 3 needed)') // Bob's activation has raised the threshold
   await aside(() => carol.savesTrustFile('trust.json', '2 of Alice, Bob, Carol'))
   await synod('context', 'create', 'bank', '--network', 'bank', '--policy', 'trust.json')
 }

@@ -42,8 +42,8 @@ takes part in recovery: as a participant, who holds a share, unless
 with synod member activate.
 
 The command first shows how many lost keys the network survives, before and
-after the change. The same proposal raises the recovery threshold to a majority
-of the members with a share, unless you pass --recovery-threshold keep. If the
+after the change. The recovery threshold rises to a majority of the members with
+a share, unless you pass --recovery-threshold with keep or a number. If the
 change makes a danger worse, the command asks first, and a script needs --yes.`,
 		Example: "  synod member add member3_cert.pem --encryption-key member3_enc_pubk.pem --as keys/member0 --as keys/member1",
 		Args:    cobra.ExactArgs(1),

@@ -39,8 +39,8 @@ encryption key in MEMBER_enc_pubk.pem and MEMBER_enc_privk.pem. It finds the
 charter of a network that you have created. Other founders pass --charter. It
 also shows who can open the data. Exit code 3: the service differs.
 
-If the member's share leaves the recovery threshold below a majority, the command
-proposes to raise it.
+With a new share, the recovery threshold rises to a majority of the holders. Under
+a constitution of CCF or of an earlier release, the command proposes that.
 
 If the key is kept elsewhere, sign two requests there and send each with synod
 proposal submit. --cert and --digest-out write the first; its response contains a

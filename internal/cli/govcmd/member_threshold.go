@@ -58,9 +58,10 @@ func (f *thresholdFlag) Set(text string) error {
 // plan implements propose.Spec.Plan.
 func (f *thresholdFlag) plan(ctx context.Context, c *cobra.Command, cl *client.Client, action client.Action) ([]client.Action, error) {
 	actions := withThreshold(action, f.number)
+	keeps := f.text == "keep" && action.Name == "set_member"
 	if cl == nil {
-		if f.text == "auto" {
-			return nil, command.Usagef(c, "--recovery-threshold auto asks the service, which --digest-out does not: pass a number")
+		if f.text == "auto" || keeps {
+			return nil, command.Usagef(c, "--recovery-threshold %s asks the service, which --digest-out does not: pass a number", f.text)
 		}
 		return actions, nil
 	}
@@ -73,13 +74,17 @@ func (f *thresholdFlag) plan(ctx context.Context, c *cobra.Command, cl *client.C
 	auto := f.text == "auto" || (f.text == "" && action.Name == "set_member")
 	state, err := margins.Read(ctx, cl.Governance)
 	if err != nil {
-		if auto {
+		if auto || keeps {
 			return nil, err
 		}
 		command.Warn(f.env, "%v", err)
 		return actions, nil
 	}
-	if f.number > state.Threshold && state.Status == tables.ServiceOpen { // only an open service can rekey
+	byItself := state.Rules.RaisesThreshold
+	if keeps && byItself { // only a vote for a number prevents the rise
+		actions = withThreshold(action, state.Threshold)
+	}
+	if f.number > state.Threshold && state.Status == tables.ServiceOpen && !byItself { // only an open service can rekey
 		actions = append(actions, rekey)
 	}
 	report, err := reportOn(state, actions)
@@ -93,6 +98,9 @@ func (f *thresholdFlag) plan(ctx context.Context, c *cobra.Command, cl *client.C
 	}
 	if err != nil {
 		return nil, err
+	}
+	if len(actions) == 1 && report.After != nil && report.After.Threshold > state.Threshold {
+		c.PrintErrf("When the member joins, the recovery threshold rises from %d to %d. To leave it, pass --recovery-threshold keep.\n", state.Threshold, report.After.Threshold)
 	}
 	return actions, f.review(c, report)
 }
@@ -120,20 +128,26 @@ func (f *thresholdFlag) review(c *cobra.Command, report margins.Report) error {
 	return command.ConfirmWarning(f.env, c, "Propose it anyway?")
 }
 
-// withThreshold adds the action that sets a threshold, unless that is 0. It comes before a removal,
-// which the constitution checks against the threshold.
+// withThreshold adds the action that sets a threshold, unless that is 0. It comes before an action
+// that can take a share away, which the constitution checks against the threshold.
 func withThreshold(action client.Action, threshold int) []client.Action {
 	set := setThreshold(threshold)
 	switch {
 	case threshold == 0:
 		return []client.Action{action}
-	case action.Name == "remove_member":
+	case action.Name == "remove_member" || takesNoShare(action):
 		return []client.Action{set, action}
 	}
 	return []client.Action{action, set}
 }
 
-// rekey goes with a higher threshold. Without it, the shares of the lower one open new data too.
+// takesNoShare reports whether an action sets a member who is no recovery participant afterwards.
+func takesNoShare(action client.Action) bool {
+	args, _ := action.Args.(map[string]any)
+	return args["encryption_pub_key"] == nil || (args["recovery_role"] != nil && args["recovery_role"] != "Participant")
+}
+
+// rekey goes with a higher threshold, unless the constitution adds it. Without it, the shares of the lower one open new data too.
 var rekey = client.Action{Name: "trigger_ledger_rekey"}
 
 func setThreshold(threshold int) client.Action {

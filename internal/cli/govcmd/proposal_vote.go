@@ -172,7 +172,7 @@ func previewVote(ctx context.Context, env *command.Env, cl *client.Client, id st
 	return r, err
 }
 
-var membersTable = regexp.MustCompile(`^public:ccf\.gov\.(members\.|synod\.added_members$)`)
+var membersTable = regexp.MustCompile(`^public:ccf\.gov\.(members\.|synod\.(added_members|new_share_holders)$)`)
 
 // forVoters names keys instead of printing them, and shortens the IDs of members, who have a check code.
 // A user has none, and a proposer could make another certificate whose ID has the same first digits.

@@ -99,7 +99,7 @@ func (s *survey) readMargins(ctx context.Context) error {
 func (s *survey) offerThreshold(warning string, fitting, present int) {
 	r := todo.Remedy{Warning: warning, Actions: []string{"set_recovery_threshold"}}
 	r.Command = fmt.Sprintf("proposal create --action set_recovery_threshold --arg recovery_threshold=%d --vote", fitting)
-	if fitting > present {
+	if fitting > present && !s.rules.RaisesThreshold {
 		r.Then = "Afterwards, also pass trigger_ledger_rekey, or the earlier shares open new data too."
 	}
 	s.remedies = append(s.remedies, r)

@@ -54,6 +54,9 @@ type change struct {
 	added   map[synod.MemberID]bool // by set_member
 	unread  bool                    // the certificate of a new member cannot be read
 	refusal string                  // why the first action fails, or ""
+
+	addsHolder bool // a member gets its first share when it activates
+	chosen     bool // an action sets the threshold
 }
 
 // apply follows constitutions/default/actions.js. It goes on after a refusal.
@@ -96,19 +99,42 @@ func (c *change) setMember(args arguments) {
 		ID: identity.MemberIDOf(ders[0]), Data: args["member_data"], Certificate: args.text("cert"),
 		EncryptionKey: args.text("encryption_pub_key"), Role: tables.RecoveryRole(args.text("recovery_role")),
 	})
+	var was Member
 	if old := c.index(args.text("replaces")); old >= 0 && c.Rules.ReplacesKeys {
-		m.Active = c.Members[old].Active
-		m.Founder = c.Members[old].Founder
+		was = c.Members[old]
+		m.Active = was.Active
+		m.Founder = was.Founder
 	}
 	c.added[m.ID] = true
 	i := c.index(string(m.ID))
 	if i < 0 {
 		c.Members = append(c.Members, m)
-		return
+	} else {
+		// A member that is set again has to activate again.
+		was = c.Members[i]
+		m.Founder = was.Founder && !was.Active
+		c.Members[i] = m
 	}
-	// A member that is set again has to activate again.
-	m.Founder = c.Members[i].Founder && !c.Members[i].Active
-	c.Members[i] = m
+	if c.Rules.RaisesThreshold {
+		c.followHolder(was, m)
+	}
+}
+
+// followHolder takes a member who has got its first share, or has lost its share.
+func (c *change) followHolder(was, is Member) {
+	left := c.count(Member.isParticipant)
+	switch {
+	case was.isParticipant() == is.isParticipant():
+	case was.isParticipant():
+		if c.refusal == "" && c.Threshold > max(left, 1) {
+			c.refusal = fmt.Sprintf("A recovery needs %d shares, but without the share of %s only %d would be left. "+
+				"Lower the recovery threshold to %d first.", c.Threshold, is.Name, left, majority(left))
+		}
+	case !is.Active:
+		c.addsHolder = true
+	case !c.chosen:
+		c.State = c.withFittingThreshold()
+	}
 }
 
 func (c *change) removeMember(id string) {
@@ -131,6 +157,7 @@ func (c *change) removeMember(id string) {
 }
 
 func (c *change) setThreshold(threshold int) {
+	c.chosen = c.chosen || threshold > 0
 	if threshold == 0 || threshold == c.Threshold {
 		return
 	}

@@ -135,11 +135,35 @@ func add(t *testing.T, name, more string) tables.ProposedAction {
 	return action("set_member", `"cert":%q,"encryption_pub_key":"key"%s`, identity.CertPEM(der), more)
 }
 
-func TestActivationOfTheThirdHolderRaisesTheThreshold(t *testing.T) {
-	for letters, want := range map[string]int{"ipp": 2, "ip": 0, "ipi": 0, "ppp": 0, "ipppp": 3} {
+func TestActivationProposesTheThresholdUnderEarlierRules(t *testing.T) {
+	for letters, want := range map[string]int{"ipp": 2, "ip": 2, "ipi": 2, "ik": 0, "ppp": 0, "ipppp": 3} {
 		got := stateOf(letters, 1).RaiseAfter([]synod.MemberID{"m0"})
 		if got != want {
 			t.Errorf("%s: got %d, want %d", letters, got, want)
+		}
+	}
+}
+
+func TestReportForeseesTheRiseOfTheThreshold(t *testing.T) {
+	west := add(t, "West", "")
+	for name, c := range map[string]struct {
+		state   State
+		actions proposal
+		want    int
+	}{
+		"second holder":       {stateOf("px", 1), proposal{west}, 2},
+		"two at once":         {stateOf("ppx", 1), proposal{west, add(t, "East", "")}, 3},
+		"higher already":      {stateOf("pppp", 4), proposal{west}, 4},
+		"chosen after":        {stateOf("px", 1), proposal{west, setThreshold(1)}, 1},
+		"chosen before":       {stateOf("px", 1), proposal{setThreshold(1), west}, 1},
+		"no share":            {stateOf("pp", 1), proposal{add(t, "West", `,"recovery_role":"NonParticipant"`)}, 1},
+		"new key":             {stateOf("ppp", 1), proposal{add(t, "m0", `,"replaces":"m0"`), remove("m0")}, 1},
+		"new key, with share": {stateOf("kp", 1), proposal{add(t, "m0", `,"replaces":"m0"`), remove("m0")}, 2},
+	} {
+		c.state.Rules = rules.Of(constitutions.Managed())
+		r := c.state.Report(c.actions)
+		if r.After == nil || r.After.Threshold != c.want || r.Fit != 0 {
+			t.Errorf("%s: got %+v, want a threshold of %d without a further action", name, r, c.want)
 		}
 	}
 }

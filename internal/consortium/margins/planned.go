@@ -29,10 +29,13 @@ func (s State) Invited(names []string, withShare bool) Report {
 		id := synod.MemberID("invited " + strconv.Itoa(i))
 		c.added[id] = true
 		c.Members = append(c.Members, Member{Member: tally.Member{ID: id, Name: shownName(name), HasEncryptionKey: withShare}})
-		if withShare {
+		if withShare && !s.Rules.RaisesThreshold {
 			c.Threshold = max(c.Threshold, c.Fit(nil))
 		}
 		c.Members[len(c.Members)-1].Active = true
+		if withShare && s.Rules.RaisesThreshold {
+			c.State = c.withFittingThreshold()
+		}
 	}
 	return s.reportOn(c)
 }

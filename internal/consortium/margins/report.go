@@ -56,6 +56,9 @@ func (s State) reportOn(c change) Report {
 	}
 	waits := func(m Member) bool { return c.added[m.ID] && !m.Active }
 	after := c.withActive(waits)
+	if c.addsHolder && !c.chosen {
+		after = after.withFittingThreshold()
+	}
 	r.After = new(after.Margin())
 	r.Lines = append(r.Lines, "After this change, the network "+r.After.String())
 	if until := c.Margin(); until != *r.After {
@@ -138,8 +141,8 @@ type warning struct {
 // Thresholds returns the warnings of the present state that a proposal of a recovery threshold would end, each with that threshold.
 func (s State) Thresholds() map[string]int {
 	holders := s.Margin().Participants
-	if s.Status != tables.ServiceOpen || holders < safeSize {
-		return nil // with fewer holders, another threshold only exchanges one danger for another
+	if s.Status != tables.ServiceOpen || holders < 2 {
+		return nil
 	}
 	fitted := s
 	fitted.Threshold = Fitting(holders)
@@ -179,8 +182,8 @@ func (s State) warnings() (all []warning) {
 	operatorOpens := func(x Member) bool {
 		return tables.IsOperator(x.Data) && x.holdsShare() && (s.Threshold == 1 || x.isOwner())
 	}
-	remedy := "With three members who hold a share, set the recovery threshold to 2."
-	if m.Participants >= safeSize {
+	remedy := "Give members an encryption key, so that they hold the shares."
+	if m.Participants > 1 {
 		remedy = fmt.Sprintf("Raise the recovery threshold to %d.", Fitting(m.Participants))
 	}
 	switch {

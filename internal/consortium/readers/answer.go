@@ -117,7 +117,7 @@ func (r *Record) shares(people *directory) []Shares {
 			all = append(all, s)
 		}
 	}
-	next := r.expectedIssue(func(member) bool { return true })
+	next := r.onceActive()
 	isIssued := func(set issue) bool { return set.OpensUpTo == 0 && people.withGroups(set).covers(next) }
 	if !slices.ContainsFunc(r.Issues, isIssued) {
 		add(OnceActive, next)

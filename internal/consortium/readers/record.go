@@ -27,7 +27,7 @@ const (
 func Tables() []string {
 	return []string{
 		tables.Service, tables.ServiceConfiguration, tables.Members, tables.MemberEncryptionKeys, tables.Shares,
-		tables.HistoricalLedgerSecret, tables.Nodes, tables.VirtualMeasurements, tables.SealedResume,
+		tables.HistoricalLedgerSecret, tables.Nodes, tables.VirtualMeasurements, tables.SealedResume, tables.NewShareHolders,
 	}
 }
 
@@ -87,6 +87,8 @@ type member struct {
 	Status tables.MemberStatus `json:"status,omitempty"` // "" for a former member
 	Role   tables.RecoveryRole `json:"role,omitempty"`
 	Key    string              `json:"key,omitempty"` // fingerprint
+	// Raises says that its activation raises the threshold.
+	Raises bool `json:"raises,omitempty"`
 	// Operator stays set when a proposal removes the mark, because the same party still has the keys.
 	Operator bool `json:"operator,omitempty"`
 	// Visible is when applications saw it as a member. The policy member_cert also accepts one that is not active.
@@ -152,6 +154,7 @@ func (r *Record) Apply(id synod.TxID, writes []Write) {
 	each(tables.ServiceConfiguration, r.applyConfiguration)
 	each(tables.Members, r.applyMember)
 	each(tables.MemberEncryptionKeys, r.applyKey)
+	each(tables.NewShareHolders, r.applyNewHolder)
 	each(tables.HistoricalLedgerSecret, r.applySecret) // before the shares, which belong to the new secret
 	each(tables.Shares, func(w Write) error { return r.applyShares(w, before) })
 }

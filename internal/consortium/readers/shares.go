@@ -57,6 +57,38 @@ func (r *Record) expectedIssue(selected func(member) bool) issue {
 	return set
 }
 
+// onceActive returns the shares that a node would issue if all members were active. It counts on a rise of the
+// threshold only if no participant can get a share without one.
+func (r *Record) onceActive() issue {
+	set := r.expectedIssue(func(member) bool { return true })
+	participants, raising := 0, 0
+	for id, h := range set.Holders {
+		m := r.Members[id]
+		switch {
+		case h.Owner:
+			continue
+		case m.Raises:
+			raising++
+		case !m.isActive():
+			return set
+		}
+		participants++
+	}
+	if raising > 0 {
+		set.Threshold = max(set.Threshold, tables.FittingThreshold(participants))
+	}
+	return set
+}
+
+func (r *Record) applyNewHolder(w Write) error {
+	m, known := r.Members[synod.MemberID(w.Key)]
+	if known {
+		m.Raises = !w.Deleted
+		r.putMember(synod.MemberID(w.Key), m)
+	}
+	return nil
+}
+
 // applySecret ends the reach of all shares so far, if the write introduces a new ledger secret.
 func (r *Record) applySecret(w Write) error {
 	var link tables.EncryptedPastSecret

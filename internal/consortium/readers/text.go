@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"synod"
 	"synod/internal/base/printable"
 )
 
@@ -111,12 +112,33 @@ func (a *Answer) sharesSummary() (text string, oneSuffices bool) {
 	}
 	text = fmt.Sprintf("%d parties together can open the private data, with a copy of the ledger.", fewest)
 	if a.OneParty == Yes {
-		text += " One party alone can open earlier data."
+		text += a.earlierForOneParty()
 	}
 	if a.OneParty == Unknown {
 		text += " It is unknown whether fewer can, with earlier shares."
 	}
 	return text, false
+}
+
+// earlierForOneParty names the most data that an earlier share opens alone, and its holders.
+func (a *Answer) earlierForOneParty() string {
+	var last synod.SeqNo
+	var holders []string
+	for _, s := range a.Shares {
+		if len(s.Groups[0]) > 1 || s.OpensUpTo < last {
+			continue
+		}
+		if s.OpensUpTo > last {
+			last = s.OpensUpTo
+			holders = nil
+		}
+		for _, p := range s.Parties {
+			if p.weight(s.Threshold) == s.Threshold && !slices.Contains(holders, p.Name) {
+				holders = append(holders, p.Name)
+			}
+		}
+	}
+	return fmt.Sprintf(" One party alone can open earlier data, up to transaction %d. A share for that was given to %s.", last, list(holders))
 }
 
 // sharesLines puts the smallest groups first, so that a long history cannot push them out of sight.

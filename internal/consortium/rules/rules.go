@@ -13,6 +13,9 @@ type Rules struct {
 	Rejects        bool // a proposal that can no longer get a majority is rejected
 	ReplacesKeys   bool // set_member has the argument "replaces"
 	HasSeats       bool // it has the actions of seats/seats.js
+
+	// RaisesThreshold says that the recovery threshold rises when a new share holder activates, and that each rise is a rekey.
+	RaisesThreshold bool
 }
 
 // RetentionAdvice says how members get set_retention, if a constitution's refusal says that it lacks this action. Otherwise it returns "".
@@ -33,5 +36,7 @@ func Of(text string) Rules {
 		Rejects:        strings.Contains(text, `if (against > 0 && against * 2 >= voters.size + awaited) return "Rejected";`),
 		ReplacesKeys:   strings.Contains(text, `const old = given(args.replaces) ? replacedMember(args) : undefined;`),
 		HasSeats:       strings.Contains(text, `const SEATS = "synod.seats";`),
+
+		RaisesThreshold: strings.Contains(text, `followHolder(id, isNewHolder, proposalId);`),
 	}
 }

@@ -97,6 +97,9 @@ func changesBetween(old, next Rules, from string) []string {
 			"Founders count in every vote, even before they are active.",
 			"An operator that a later proposal adds or changes is hidden from the application.")
 	}
+	if next.RaisesThreshold && !old.RaisesThreshold {
+		changes = append(changes, "When a new share holder joins, the recovery threshold rises to a majority of the holders. Each rise replaces the ledger secret.")
+	}
 	if from < "0.3.0" {
 		changes = append(changes, "Members get the actions and checks that were added since "+from+". Some of them need nodes of this release.")
 	}

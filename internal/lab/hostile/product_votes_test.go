@@ -107,6 +107,7 @@ func (takeShares) play(n *network) {
 	for _, m := range s.members {
 		actions = append(actions, setMember(m))
 	}
+	actions = append(actions, client.Action{Name: "set_recovery_threshold", Args: object{"recovery_threshold": 1}}) // until the next vote
 	if !n.must("members register encryption keys", n.vote(s, s.members, actions...)) {
 		return
 	}

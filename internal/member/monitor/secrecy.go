@@ -23,11 +23,11 @@ func (now *observation) secrecyReader(before *baseline) *changes.Reader {
 		return &changes.Reader{}
 	}
 	now.Threshold = before.Threshold
-	last := now.lastWrite(founding.GroupRequests)
+	last := max(now.lastWrite(founding.GroupRequests), now.lastWrite(founding.GroupMembers)) // an activation can raise the threshold
 	if last <= before.Anchor.Committed.SeqNo || !mayWeaken(before.Anchor.Tables, now.Anchor.Tables) {
 		return &changes.Reader{}
 	}
-	return &changes.Reader{Tables: append(secrecyTables, tables.COSEHistory), Last: last, Visit: now.noteSecrecy}
+	return &changes.Reader{Tables: append(secrecyTables, tables.COSEHistory, tables.Members), Last: last, Visit: now.noteSecrecy}
 }
 
 // readThreshold asks for the recovery threshold, unless the feed has shown its changes or it is known to have none.

@@ -80,6 +80,7 @@ var subjects = map[string]string{
 
 	tables.GovPrefix + "synod.added_members": "",
 	tables.GovPrefix + "synod.setup":         "",
+	tables.NewShareHolders:                   "", // the margins show the threshold that follows
 
 	tables.ModulesBytecode: "", tables.ModulesVersion: "", tables.InterpreterFlush: "",
 	tables.Proposals: "", tables.ProposalsInfo: "", tables.COSEHistory: "", tables.COSERecentProposals: "", tables.Suspensions: "",

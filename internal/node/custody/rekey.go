@@ -74,7 +74,9 @@ func (g *Gate) knownBeforeOpening(before, after *kv.Tx, ws *kv.WriteSet) bool {
 		return isOpen(after)
 	}
 	return slices.ContainsFunc(ws.Maps, func(m kv.MapWrites) bool {
-		return m.Name != tables.Service && changesRule(before, m)
+		// The opening itself counts the new share holders. Their activation has made the rekey due.
+		byOpening := isOpen(after) && (m.Name == tables.ServiceConfiguration || m.Name == tables.NewShareHolders)
+		return m.Name != tables.Service && !byOpening && changesRule(before, m)
 	})
 }
 

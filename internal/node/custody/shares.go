@@ -84,10 +84,18 @@ func (g *Gate) secretsFor(tx *kv.Tx) ([]secrets.Entry, error) {
 	return known, nil
 }
 
-// OnMemberActive gives a recovery member its share when it becomes active.
+// OnMemberActive gives a recovery member its share when it becomes active. If the threshold rises with
+// that, the member gets only a share of a new secret: the earlier shares must open no new data.
 func (g *Gate) OnMemberActive(tx *kv.Tx, id synod.MemberID) error {
 	if !isOpen(tx) || !tx.Has(tables.MemberEncryptionKeys, []byte(id)) {
 		return nil
+	}
+	raised, err := tables.CountNewHolders(tx)
+	if err != nil {
+		return err
+	}
+	if raised {
+		return g.RequestRekey(tx)
 	}
 	// If all members were set again at the same time, the first active ones are too few for
 	// new shares. The existing shares stay valid until there are enough members.

@@ -78,8 +78,8 @@ func TestReplacementChangesOnlyKeys(t *testing.T) {
 	}
 	p.node.effects = nil
 	p.pass(several(t, good...))
-	if !slices.Equal(p.node.effects, []string{"refresh shares"}) {
-		t.Errorf("got the effects %v, want a share for the member's first encryption key", p.node.effects)
+	if !slices.Equal(p.node.effects, []string{"rekey", "refresh shares"}) {
+		t.Errorf("got the effects %v, want a higher threshold, and a share for the member's first encryption key", p.node.effects)
 	}
 }
 

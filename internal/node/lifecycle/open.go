@@ -96,6 +96,11 @@ func checkPrevious(tx *kv.Tx, previous []byte) error {
 // markOpen opens the service. It makes the recovery shares and the endorsement of the
 // previous service, and updates the service's row.
 func (o *ServiceOpener) markOpen(tx *kv.Tx, info tables.ServiceInfo) error {
+	// Members may have activated before. During a recovery, the threshold had to stay that of the lost service's shares.
+	_, err := tables.CountNewHolders(tx)
+	if err != nil {
+		return err
+	}
 	if err := o.gate.IssueShares(tx); err != nil {
 		return err
 	}

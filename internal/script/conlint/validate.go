@@ -242,6 +242,7 @@ func powerOf(table string) string {
 		{tables.InterpreterFlush, "application"},
 		{tables.JSRuntime, "limits"},
 		{"public:ccf.gov.members.", "members"},
+		{tables.NewShareHolders, "members"},
 		{"public:ccf.gov.users.", "users"},
 		{tables.Nodes, "nodes"},
 		{tables.NodeEndorsedCertificates, "nodes"},

@@ -101,6 +101,7 @@ const (
 	SealedResume     = "public:synod.gov.sealed_resume"          // unit → SealedResumePolicy json; whether nodes may seal the service's keys on their disks; without a row they may not
 	LedgerSignatures = "public:ccf.gov.synod.ledger_signatures"  // unit → SignatureChoice json; which signatures the ledger gets; without a row, the node's and the service's
 	BoundShares      = "public:ccf.gov.synod.bound_shares"       // unit → ShareChoice json; whether recovery shares are encrypted with a label; without a row they are not
+	NewShareHolders  = "public:ccf.gov.synod.new_share_holders"  // member ID raw → proposal ID json; the members whose activation raises the recovery threshold, each with the proposal that has given it a share
 	Foundings        = "public:synod.internal.foundings"         // seqno, 20 digits raw → Founding json; the founding statement of each start, recovery and resume
 	Keepers          = "public:synod.internal.keepers"           // member ID raw → Keeper json; the key that may act for each member in a recovery
 	Successions      = "public:synod.internal.successions"       // member ID raw → SignedStatements json; the successions and sets of members that each member has signed, and under its ID and /keeper, those of its keepers

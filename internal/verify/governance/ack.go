@@ -105,10 +105,17 @@ func (t *transaction) ack(id synod.MemberID, before, after tables.MemberAck) {
 			return err
 		}
 		// The node decides which members take part in recovery.
-		if _, ok := t.unitValue(tables.Shares); ok && t.mayReshare(id) {
-			return fx.shares(tx)
+		if _, ok := t.unitValue(tables.Shares); !ok || !t.mayReshare(id) {
+			return nil
 		}
-		return nil
+		raised, err := t.countNewHolders(tx)
+		switch {
+		case err != nil:
+			return err
+		case raised:
+			return fx.rekey(tx)
+		}
+		return fx.shares(tx)
 	})
 	for _, d := range fx.faults {
 		t.found(Violation, d.table, d.key, "%s %s", d.name(), d.text)

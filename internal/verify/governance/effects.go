@@ -152,6 +152,10 @@ func (fx *effects) openService(tx app.Tx, previous, next []byte) error {
 	if info.Status == tables.ServiceRecovering {
 		return fx.awaitShares(tx)
 	}
+	_, err := fx.countNewHolders(tx)
+	if err != nil {
+		return err
+	}
 	if err := fx.shares(tx); err != nil {
 		return err
 	}

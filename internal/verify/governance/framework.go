@@ -57,6 +57,9 @@ func (t *transaction) framework() {
 		t.report.Recoveries++
 		take("completed the recovery", tables.Service, tables.SubmittedShares, tables.HistoricalLedgerSecret,
 			tables.Shares, tables.ServiceEndorsement)
+		if t.countedNewHolders() {
+			take("counted the new share holders", newHolderTables...)
+		}
 	case left[tables.HistoricalLedgerSecret] && !left[tables.Service] && t.recoveredAgain():
 		take("completed the recovery again, after a change of the primary", tables.HistoricalLedgerSecret, tables.Shares, tables.ServiceEndorsement)
 	case left[tables.SubmittedShares] && t.shareSubmitted():

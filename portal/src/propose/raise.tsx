@@ -1,4 +1,4 @@
-// The offer of a higher recovery threshold. Admissions in a row need it: none can count on the shares of the others.
+// The offer of a higher recovery threshold. A network needs it if its constitution has not raised the threshold.
 import { useQuery } from '@tanstack/react-query'
 import { useState } from 'react'
 import { useLocation } from 'wouter'
@@ -12,12 +12,12 @@ import { Notice, ProblemView } from '../ui/ui'
 import { confirmRaise, raiseThreshold } from './member_change'
 import { VoterButton } from '../network/voter'
 
-export function useRaise(n: api.Network) {
-  const [signing, setSigning] = useState(0) // the threshold, kept: the server reports the holders
+// asked is a threshold whose proposal opens at once, or 0.
+export function useRaise(n: api.Network, asked = 0) {
+  const [signing, setSigning] = useState(asked) // the threshold, kept: the server reports the holders
   const [, go] = useLocation()
   const q = useQuery({ ...marginsQuery(n.name), refetchInterval: 5000 })
-  // With two holders, a higher threshold would only exchange one danger for another.
-  const fit = q.data?.fit && q.data.fit < q.data.now.participants ? q.data.fit : 0
+  const fit = q.data?.fit ?? 0
   const present = useDerived(async () => (signing ? confirmRaise(n.name, signing) : undefined), [n.name, signing])
   const title = `Propose to require ${signing || fit} shares`
   const button = fit > 0 && <VoterButton onPress={() => setSigning(fit)}>{title}</VoterButton>

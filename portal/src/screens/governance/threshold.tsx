@@ -1,14 +1,16 @@
 // How many lost keys the network survives, on the page of the members.
 import { keepPreviousData, useQuery } from '@tanstack/react-query'
 import { useEffect, useState } from 'react'
+import { useSearch } from 'wouter'
 import { invitedMargins } from '../../api/margins'
 import type * as api from '../../api/portal'
 import { MarginsView } from '../../network/margins'
 import { useRaise } from '../../propose/raise'
 
-// PresentMargins also offers a higher threshold.
+// PresentMargins also offers a higher threshold. A task of the overview links to that offer.
 export function PresentMargins({ n }: { n: api.Network }) {
-  const { q, button, dialog } = useRaise(n)
+  const asked = Number(new URLSearchParams(useSearch()).get('raise'))
+  const { q, button, dialog } = useRaise(n, Number.isInteger(asked) ? asked : 0)
   return (
     <>
       <MarginsView q={q} actions={button} />

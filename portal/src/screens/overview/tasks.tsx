@@ -25,6 +25,7 @@ import { needsReview } from '../../network/trust'
 import { useFileState } from '../../trust/upkeep'
 import { Glyph, Loading, Panel, ReadState, plain } from '../../ui/ui'
 import { useVote } from '../../network/voter'
+import { marginTasks, useRekeyTasks } from './share_tasks'
 
 const Checklist = lazyPage(() => import('../../start/checklist'), 'Checklist')
 
@@ -99,7 +100,6 @@ function ProposalTitle({ network, id }: { network: string; id: string }) {
 
 // Tasks lists what needs action, or says that nothing does.
 export function Tasks({ n, trust, old }: PageProps & { old: boolean }) {
-  const at = `/networks/${n.name}`
   const up = ready(n) > 0 && trust.state !== 'changed'
   const tasks = useQuery({ ...tasksQuery(n.name), enabled: up })
   const members = useMembers(n.name)
@@ -109,6 +109,7 @@ export function Tasks({ n, trust, old }: PageProps & { old: boolean }) {
   const file = useFileState({ n, trust })
   const hidden = lines.filter(l => l.proposal).slice(PROPOSALS_MAX)
   const margins = useQuery({ ...marginsQuery(n.name), enabled: up, refetchInterval: 30e3 })
+  const rekey = useRekeyTasks(n.name, up)
   const loading = [tasks, margins, file].some(q => q.isLoading) || (up && members.loading) || trust.state === 'unknown'
   const unread = tasks.error ?? members.error
   const all: Line[] = [
@@ -116,12 +117,8 @@ export function Tasks({ n, trust, old }: PageProps & { old: boolean }) {
     ...networkTasks(n, lines),
     ...trustTasks({ n, trust }, file, lines),
     ...keyTasks(members.held),
-    ...(margins.data?.warnings ?? []).map(text => ({
-      tone: 'attention' as const,
-      text: plain(text),
-      to: `${at}/members`,
-      action: 'See the members',
-    })),
+    ...marginTasks(n.name, margins.data),
+    ...rekey,
     ...backupTasks(n),
   ]
   all.sort((a, b) => Number(b.tone === 'failed') - Number(a.tone === 'failed'))

@@ -1,8 +1,7 @@
 import { useQuery } from '@tanstack/react-query'
 import { Link } from 'wouter'
-import type * as schema from '../../../generated/schema'
-import { get } from '../../api/http'
 import type { Network } from '../../api/portal'
+import { readersQuery } from '../../api/readers'
 import { EmptyState, Loading, Mark, Panel, ReadState } from '../../ui/ui'
 import { ReadersAnswer } from '../../verify/who_can_read'
 
@@ -12,8 +11,7 @@ const RETRY = 5000 // after a node did not respond, as during an election
 
 export function WhoCanRead({ n, up }: { n: Network; up: boolean }) {
   const q = useQuery({
-    queryKey: ['who can read', n.name.toLowerCase()],
-    queryFn: () => get<schema.ReadersAnswer>(`/portal/v1/networks/${encodeURIComponent(n.name)}/who-can-read`),
+    ...readersQuery(n.name),
     enabled: up,
     refetchInterval: ({ state }) => (state.error || !state.data?.keys.length ? RETRY : REFRESH),
   })
