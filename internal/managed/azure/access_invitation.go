@@ -1,6 +1,7 @@
 package azure
 
 import (
+	"context"
 	"net/http"
 	"slices"
 
@@ -28,13 +29,32 @@ func (s *Server) checkInviter(c *call, n model.Network) error {
 	if owner || err != nil {
 		return err
 	}
-	for _, name := range c.principal.names() {
-		id := model.MemberIDOf(name)
-		if id != "" && !s.isMember(n, id) {
-			return errorf(http.StatusForbidden, CodeAuthorizationFailed, "", "Your key can invite others once the members have voted to add it. Until then, ask a member or an owner.")
-		}
+	if s.isOnlyInvited(c.principal, n) {
+		return errorf(http.StatusForbidden, CodeAuthorizationFailed, "", "Your key can invite others once the members have voted to add it. Until then, ask a member or an owner.")
 	}
 	return nil
+}
+
+// isOnlyInvited reports whether a principal acts for a key that is no member of a network.
+func (s *Server) isOnlyInvited(p Principal, n model.Network) bool {
+	return slices.ContainsFunc(p.names(), func(name string) bool {
+		id := model.MemberIDOf(name)
+		return id != "" && !s.isMember(n, id)
+	})
+}
+
+// AllowData returns nil if a principal may read the public tables of a network's application, such as a public ledger's
+// entries. Nodes give these only to members, so neither a role for reading nor an invitation's link may lead to them.
+func (s *Server) AllowData(ctx context.Context, p Principal, action string, n model.Network) error {
+	roles, err := s.rolesOf(ctx, p)
+	if err != nil {
+		return err
+	}
+	scope := n.ID.ResourceID()
+	if model.Holds(roles, model.Govern, scope) && !model.Holds(roles, model.Grant, scope) && s.isOnlyInvited(p, n) {
+		return errorf(http.StatusForbidden, CodeAuthorizationFailed, "", "Your key can read the application's public tables once the members have voted to add it.")
+	}
+	return refusal(p, roles, model.Govern, action, scope)
 }
 
 // checkWithdrawal lets a member take back only what it has given, and not from another member.

@@ -128,6 +128,16 @@ func (x *Index) rows(ctx context.Context, q Query, count, most int) ([]Row, erro
 	return rows, err
 }
 
+// TableOf returns the table of a row, or "" if there is no such row. Of a very long name, only the beginning is right.
+func (x *Index) TableOf(ctx context.Context, id int64) (string, error) {
+	key, err := x.locate(ctx, id)
+	if key == nil {
+		return "", err
+	}
+	table, _ := splitKey(key)
+	return string(table), nil
+}
+
 // History returns the last writes to the key of a row, newest first, beginning with this row.
 func (x *Index) History(ctx context.Context, id int64) ([]Row, error) {
 	rows := []Row{}

@@ -18,7 +18,7 @@ type Right string
 // The rights.
 const (
 	Read    Right = "read"    // see a network, its logs, its operations
-	Govern  Right = "govern"  // send signed governance messages to a network's nodes, and download its backups
+	Govern  Right = "govern"  // send signed governance messages to a network's nodes, and read its ledger files and backups
 	Operate Right = "operate" // change, back up, upgrade, pause, replace nodes, cancel operations
 	Write   Right = "write"   // create and restore networks and groups
 	Delete  Right = "delete"

@@ -37,6 +37,10 @@ func (p *Portal) downloadBackup(w http.ResponseWriter, r *http.Request) error {
 	if err := p.auditRefusal(r.Context(), actionRead, m.Network, p.c.ARM.AllowDownload(r.Context(), sessionIn(r.Context()).who, actionRead, record)); err != nil {
 		return err
 	}
+	err = p.allowData(r.Context(), n)
+	if err != nil {
+		return err
+	}
 	w.Header().Set("Content-Type", "application/x-tar")
 	w.Header().Set("Content-Disposition", `attachment; filename="`+m.Name+`.tar"`) // letters, digits, dots and hyphens
 	if err := backup.WriteTar(r.Context(), st, m, deadlineWriter{w, http.NewResponseController(w)}); err != nil {

@@ -16,6 +16,7 @@ import (
 	"synod/internal/managed/model"
 	"synod/internal/store/kv"
 	"synod/internal/store/ledger"
+	"synod/internal/store/tables"
 	"synod/internal/verify/report"
 )
 
@@ -135,7 +136,26 @@ func (p *Portal) ledgerEntry(_ http.ResponseWriter, r *http.Request, n model.Net
 	if err != nil {
 		return nil, err
 	}
-	return report.ShowEntry(e, file, offset)
+	shown, err := report.ShowEntry(e, file, offset)
+	if err != nil {
+		return nil, err
+	}
+	maps, _ := kv.DecodeDomain(e.PublicMaps, true) // ShowEntry has decoded them too
+	if slices.ContainsFunc(maps, func(m kv.MapWrites) bool { return isOfApplication(m.Name) }) {
+		err = p.allowData(r.Context(), n)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return shown, nil
+}
+
+// isOfApplication reports whether a table has an application's data.
+func isOfApplication(table string) bool { return tables.Access(table).Category == tables.Application }
+
+// allowData checks the right to read the public tables of an application. A refusal is in the audit log.
+func (p *Portal) allowData(ctx context.Context, n model.Network) error {
+	return p.auditRefusal(ctx, actionRead, n.ID.ResourceID(), p.c.ARM.AllowData(ctx, sessionIn(ctx).who, actionRead, n))
 }
 
 var (
@@ -169,6 +189,10 @@ func (p *Portal) findEntry(ctx context.Context, n model.Network, files []backup.
 // chunk is a ledger file as it is, for verification in the browser.
 func (p *Portal) chunk(w http.ResponseWriter, r *http.Request) error {
 	n, err := p.named(r.Context(), r.PathValue("name"))
+	if err != nil {
+		return err
+	}
+	err = p.allowData(r.Context(), n)
 	if err != nil {
 		return err
 	}

@@ -119,8 +119,8 @@ func (p *Portal) sessionRoutes() map[string]handler {
 		"GET " + network + "/governance/{id}/preview": ofNetwork(p, p.previewOf),
 		"POST " + network + "/governance/preview":     ofNetwork(p, p.previewDraft).reads(json.RawMessage{}),
 
-		"GET " + network + "/tables":          browsing(p, tableRows).withQuery("at", "table", "contains", "after"),
-		"GET " + network + "/tables/history":  browsing(p, rowHistory).withQuery("row"),
+		"GET " + network + "/tables":          browsing(p, p.tableRows).withQuery("at", "table", "contains", "after"),
+		"GET " + network + "/tables/history":  browsing(p, p.rowHistory).withQuery("row"),
 		"GET " + network + "/versions":        browsing(p, versions),
 		"GET " + network + "/versions/bundle": browsing(p, bundleAt).withQuery("at"),
 		"GET " + network + "/requests":        ofNetwork(p, p.requests),

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math"
 	"net/http"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -14,6 +15,7 @@ import (
 	"synod/internal/managed/browse"
 	"synod/internal/managed/model"
 	"synod/internal/store/ledger"
+	"synod/internal/store/tables"
 )
 
 // reach says how much of the ledger an index has. While it is Reading, the next request continues.
@@ -32,7 +34,7 @@ type reach struct {
 }
 
 // browsing returns a handler that updates a network's index, and responds with a view of it.
-func browsing[Out any](p *Portal, view func(*http.Request, *browse.Index, reach) (*Out, error)) handler {
+func browsing[Out any](p *Portal, view func(*http.Request, model.Network, *browse.Index, reach) (*Out, error)) handler {
 	return ofNetwork(p, func(_ http.ResponseWriter, r *http.Request, n model.Network) (out *Out, err error) {
 		if p.c.Tables == nil || p.c.AskNode == nil {
 			return nil, errNoSuchPage
@@ -53,7 +55,7 @@ func browsing[Out any](p *Portal, view func(*http.Request, *browse.Index, reach)
 			if known.At, err = transactionIn(x, r.URL.Query().Get("at"), more); err != nil {
 				return err
 			}
-			out, err = view(r, x, known)
+			out, err = view(r, n, x, known)
 			return err
 		})
 		return out, err
@@ -110,8 +112,12 @@ type tablePage struct {
 	Since   synod.SeqNo  `json:"since,omitempty"` // earlier states of the table are forgotten, so At is not before it
 }
 
-func tableRows(r *http.Request, x *browse.Index, known reach) (out *tablePage, err error) {
+func (p *Portal) tableRows(r *http.Request, n model.Network, x *browse.Index, known reach) (out *tablePage, err error) {
 	q := r.URL.Query()
+	err = p.allowTable(r.Context(), n, q.Get("table"))
+	if err != nil {
+		return nil, err
+	}
 	since := x.Since(q.Get("table"))
 	if known.At.SeqNo < since {
 		known.At = x.TxID(since)
@@ -128,6 +134,10 @@ func tableRows(r *http.Request, x *browse.Index, known reach) (out *tablePage, e
 	if out.Tables, err = x.Names(r.Context(), query.At); err != nil {
 		return nil, err
 	}
+	refusal := p.c.ARM.AllowData(r.Context(), sessionIn(r.Context()).who, actionRead, n)
+	if refusal != nil { // the page would open the first of them
+		out.Tables = slices.DeleteFunc(out.Tables, isOfApplication)
+	}
 	if out.Rows, out.More, err = x.Rows(r.Context(), query); err != nil {
 		return nil, err
 	}
@@ -135,13 +145,28 @@ func tableRows(r *http.Request, x *browse.Index, known reach) (out *tablePage, e
 	return out, err
 }
 
+// allowTable checks the right to read a table's rows.
+func (p *Portal) allowTable(ctx context.Context, n model.Network, table string) error {
+	if !strings.HasPrefix(table, tables.PublicPrefix) || !isOfApplication(table) { // the index has only public tables
+		return nil
+	}
+	return p.allowData(ctx, n)
+}
+
 type rowWrites struct {
 	reach
 	Rows []browse.Row `json:"rows"`
 }
 
-func rowHistory(r *http.Request, x *browse.Index, known reach) (*rowWrites, error) {
+func (p *Portal) rowHistory(r *http.Request, n model.Network, x *browse.Index, known reach) (*rowWrites, error) {
 	row, _ := strconv.ParseInt(r.URL.Query().Get("row"), 10, 64) // no row has the ID 0
+	table, err := x.TableOf(r.Context(), row)
+	if err == nil {
+		err = p.allowTable(r.Context(), n, table)
+	}
+	if err != nil {
+		return nil, err
+	}
 	rows, err := x.History(r.Context(), row)
 	return &rowWrites{known, rows}, err
 }
@@ -151,7 +176,7 @@ type versionList struct {
 	Versions []browse.Version `json:"versions"`
 }
 
-func versions(r *http.Request, x *browse.Index, known reach) (*versionList, error) {
+func versions(r *http.Request, _ model.Network, x *browse.Index, known reach) (*versionList, error) {
 	all, err := x.Versions(r.Context())
 	return &versionList{known, all}, err
 }
@@ -161,7 +186,7 @@ type versionBundle struct {
 	Bundle browse.Bundle `json:"bundle"`
 }
 
-func bundleAt(r *http.Request, x *browse.Index, known reach) (*versionBundle, error) {
+func bundleAt(r *http.Request, _ model.Network, x *browse.Index, known reach) (*versionBundle, error) {
 	bundle, err := x.Bundle(r.Context(), known.At.SeqNo)
 	return &versionBundle{known, bundle}, err
 }
