@@ -1,8 +1,12 @@
 package command
 
 import (
+	"fmt"
 	"io"
+	"os"
+	"runtime"
 
+	"synod/internal/base/hint"
 	"synod/internal/base/printable"
 )
 
@@ -42,4 +46,21 @@ func Unwrapped(stream io.Writer) io.Writer {
 		return e.out
 	}
 	return stream
+}
+
+// KeepOutputPrivate must precede the printing of a secret. After "> file", standard output is a file that all accounts
+// of the machine can usually read. This leaves that right only to the file's owner.
+func (e *Env) KeepOutputPrivate() error {
+	file, ok := Unwrapped(e.Stdout).(*os.File)
+	if !ok || runtime.GOOS == "windows" { // its files have no such mode
+		return nil
+	}
+	info, err := file.Stat()
+	if err == nil && info.Mode().IsRegular() && info.Mode().Perm()&0o077 != 0 {
+		err = file.Chmod(info.Mode().Perm() &^ 0o077)
+	}
+	if err != nil {
+		return hint.Add(fmt.Errorf("the output has a secret, but its file cannot be closed to other accounts: %w", err), "write the output to a file that you own")
+	}
+	return nil
 }

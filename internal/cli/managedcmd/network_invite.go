@@ -50,6 +50,10 @@ Whoever has the link can accept the invitation: send the link privately.`,
 		if *days < 1 || *days > 30 {
 			return command.Usagef(cmd, "invalid number of days %d: use 1 to 30", *days)
 		}
+		err := env.KeepOutputPrivate()
+		if err != nil {
+			return err
+		}
 		ctx, cl, path, done, err := name.dialAt(cmd, argv[:1])
 		if err != nil {
 			return err

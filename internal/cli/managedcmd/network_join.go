@@ -61,6 +61,10 @@ or your flags name. That needs no managed service.`,
 		if *as == "" {
 			return command.Usagef(cmd, "pass your key with --as; synod member keygen --enc-key makes one")
 		}
+		err = env.KeepOutputPrivate()
+		if err != nil {
+			return err
+		}
 		n.url = "https://" + link.Host
 		keys, made, err := n.signInWithKey(cmd.Context(), *as, link.Fragment)
 		refused, ok := errors.AsType[*armclient.Error](err)

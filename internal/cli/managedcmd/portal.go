@@ -41,6 +41,10 @@ with a token.`,
 			n.url = *connect
 			return n.servePortal(cmd, p, *listen)
 		}
+		err := env.KeepOutputPrivate()
+		if err != nil {
+			return err
+		}
 		if *as != "" {
 			_, made, err := n.signInWithKey(cmd.Context(), *as, "")
 			if err != nil {

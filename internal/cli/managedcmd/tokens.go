@@ -49,6 +49,10 @@ Pass it to commands in SYNOD_TOKEN, or with --token-file.`,
 	scope := c.Flags().String("scope", "/", "scope of the role: /, or the resource ID of a subscription, group or network")
 	days := c.Flags().Int("days", model.TokenDays, fmt.Sprintf("number of days for which the token is valid, up to %d", model.TokenDaysMax))
 	c.RunE = func(cmd *cobra.Command, argv []string) error {
+		err := env.KeepOutputPrivate()
+		if err != nil {
+			return err
+		}
 		var made struct {
 			redact.Struct
 

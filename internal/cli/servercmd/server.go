@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"net"
 	"os/signal"
+	"strings"
 	"syscall"
 
 	"github.com/spf13/cobra"
@@ -118,7 +119,7 @@ files.`,
 			if err := systemd.Ready(cmd.Context()); err != nil {
 				fmt.Fprintln(env.Stderr, "synod:", err)
 			}
-			return printServer(p, info, o.Temporary)
+			return printServer(env, p, *info, o.Temporary)
 		})
 		if ran && !p.WantsJSON() && !o.Temporary {
 			fmt.Fprintf(p.Out, "stopped; nodes keep running, but their networks' addresses refuse connections until the next start on %s\n", s.Data)
@@ -130,7 +131,13 @@ files.`,
 }
 
 // printServer prints where the server is and how to sign in.
-func printServer(p *command.Printer, info *armclient.Info, temporary bool) error {
+func printServer(env *command.Env, p *command.Printer, info armclient.Info, temporary bool) error {
+	// The portal's address has a code that signs in as an owner, so it stays out of a log that others may read.
+	err := env.KeepOutputPrivate()
+	isJournal := env.Getenv("JOURNAL_STREAM") != "" && !command.IsTerminal(command.Unwrapped(env.Stdout))
+	if err != nil || (isJournal && !p.WantsJSON()) {
+		info.Portal, _, _ = strings.Cut(info.Portal, "#")
+	}
 	if p.WantsJSON() {
 		return p.JSON(info)
 	}
@@ -138,7 +145,7 @@ func printServer(p *command.Printer, info *armclient.Info, temporary bool) error
 	fmt.Fprintf(w, "managed service   %s\n", info.URL)
 	if info.Portal != "" {
 		fmt.Fprintf(w, "portal            %s\n", info.Portal)
-		if info.TokenFile != "" {
+		if strings.Contains(info.Portal, "#") {
 			fmt.Fprintf(w, "                  (signs you in once, within ten minutes; later, sign in with the token)\n")
 		}
 	}
@@ -160,6 +167,6 @@ func printServer(p *command.Printer, info *armclient.Info, temporary bool) error
 		_, err := fmt.Fprintf(w, "Ctrl-C stops the server and all nodes, and removes all files\n")
 		return err
 	}
-	_, err := fmt.Fprintf(w, "Ctrl-C stops the server; the nodes keep running, but their networks' addresses refuse connections until it runs again\n")
+	_, err = fmt.Fprintf(w, "Ctrl-C stops the server; the nodes keep running, but their networks' addresses refuse connections until it runs again\n")
 	return err
 }
