@@ -19,7 +19,8 @@ func newProposalSubmit(env *command.Env) *cobra.Command {
 		Short: "Send a request that was signed elsewhere",
 		Long: `Sends the request that --digest-out wrote, with the signature over its digest:
 ASN.1 DER, as openssl and HSMs make it, or r followed by s.`,
-		Example: `  synod proposal create open.json --cert member0_cert.pem --digest-out request.json | xxd -r -p > digest
+		Example: `  synod proposal create open.json --cert member0_cert.pem --service-cert service_cert.pem \
+    --digest-out request.json | xxd -r -p > digest
   openssl pkeyutl -sign -inkey member0_privk.pem -in digest -out signature
   synod proposal submit request.json --signature-in signature`,
 		Args: command.Args(cobra.ExactArgs(1)),

@@ -31,7 +31,7 @@ type Prepared struct {
 	Kind       client.Kind    `json:"kind"`
 	ProposalID string         `json:"proposal_id,omitempty"`
 	CreatedAt  int64          `json:"created_at"`
-	Service    string         `json:"service,omitempty"` // ID of the service that accepts it; "": every service
+	Service    string         `json:"service,omitempty"` // ID of the service that accepts it
 	Payload    []byte         `json:"payload"`
 	Digest     string         `json:"digest"` // hex; what to sign
 	// Activation is what the service is compared with before a request of an activation is sent.
@@ -177,12 +177,15 @@ func (o *Offline) Write(cmd *cobra.Command, p *command.Printer, path string, m c
 	return p.Line(r, "%s", r.Digest)
 }
 
-// meantFor returns the ID of the service of --service-cert or --policy. Without these options it returns
-// "", and every service accepts the message.
+// meantFor returns the ID of the service of --service-cert or --policy. A message without it could be replayed
+// from the public ledger to every service that knows the member's key.
 func meantFor(cmd *cobra.Command) (string, error) {
 	cert, err := command.ServiceCertificate(cmd)
-	if cert == nil {
+	if err != nil {
 		return "", err
+	}
+	if cert == nil {
+		return "", command.Usagef(cmd, "--digest-out must name the service, or the request would be valid in every service that knows your key: pass --service-cert or --policy")
 	}
 	return client.ServiceIDOf(cert)
 }
