@@ -149,7 +149,7 @@ func TestStreamsOfOneUser(t *testing.T) {
 	}
 }
 
-// The reader of a network gets no backup of an earlier network with its name.
+// A member of a network gets no backup of an earlier network with its name.
 func TestBackupsOfThePredecessor(t *testing.T) {
 	store, api := newARM(t)
 	n, err := store.PutDesired(t.Context(), model.Network{ID: model.NetworkID{Subscription: "s", Group: "g", Name: "bank"}}, model.Precondition{}, nil)
@@ -174,8 +174,8 @@ func TestBackupsOfThePredecessor(t *testing.T) {
 		Store: store, ARM: api, BackupStore: func(model.Network) (backup.Store, error) { return dir, nil },
 		Backups: func(context.Context, model.Network) ([]model.BackupRecord, error) { return records, nil },
 	}}
-	for user, scope := range map[string]string{"cert:reader": n.ID.ResourceID(), "cert:admin": "/subscriptions/s"} {
-		if err := store.AddRole(t.Context(), model.RoleAssignment{Principal: user, Role: "reader", Scope: scope}); err != nil {
+	for user, scope := range map[string]string{"cert:member": n.ID.ResourceID(), "cert:admin": "/subscriptions/s"} {
+		if err := store.AddRole(t.Context(), model.RoleAssignment{Principal: user, Role: "member", Scope: scope}); err != nil {
 			t.Fatal(err)
 		}
 		for _, b := range records {

@@ -16,6 +16,7 @@ import (
 	"synod/internal/base/holders"
 	"synod/internal/base/oldest"
 	"synod/internal/managed/model"
+	"synod/internal/store/tables"
 )
 
 // The way through to the nodes.
@@ -84,6 +85,9 @@ func (p *Portal) holdersFor(r *http.Request, n model.Network, path string) []byt
 		return nil
 	}
 	refusal := p.allow(r.Context(), model.Govern, actionGovern, n.ID.ResourceID())
+	if n.Status.ServiceStatus == string(tables.ServiceOpen) { // before that, the server may not know the members of a restored network
+		refusal = p.c.ARM.AllowData(r.Context(), sessionIn(r.Context()).who, actionRead, n)
+	}
 	address, err := addressOf(n, r.PathValue("which"))
 	if refusal != nil || err != nil {
 		return nil
