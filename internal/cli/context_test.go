@@ -9,6 +9,7 @@ import (
 	"synod/internal/cli/command"
 	"synod/internal/lab/testkit"
 	"synod/internal/member/pemfile"
+	"synod/serve"
 )
 
 func TestContextsGoOnAfterARecovery(t *testing.T) {
@@ -143,28 +144,25 @@ func idOfKey(name string) string {
 	return string(testkit.Must(new(pemfile.Keyring).Signer(name)).ID())
 }
 
-func TestAReplacementSignedElsewhereNamesTheUserThatStays(t *testing.T) {
-	l := newLineage(t)
+func TestAReplacementSignedElsewhereHasTheUserToo(t *testing.T) {
+	l := newLineageOf(t, serve.Version)
 	l.run(0, "user add m2_cert.pem --as m0 --as m1", "")
-	renewed := l.run(0, "user renew m2 --as m0 --as m1 -o json", `"id": "(\w+)",\s+"notAfter"`)[1]
+	l.run(0, "user renew m2 --as m0 --as m1", "as user "+idOfKey("m2"))
 	l.run(0, "member replace "+idOfKey("m2")+" n0_cert.pem --cert m0_cert.pem --digest-out request.json",
-		`it stays one until .*\n  synod user add n0_cert.pem --data DATA\n  synod user remove `+renewed+`\n`)
+		"the new key takes the place of "+idOfKey("m2")[:12])
 }
 
 func TestStatusPreparesTheRecoveryAfterAReplacement(t *testing.T) {
-	l := newLineage(t)
+	l := newLineageOf(t, serve.Version)
 	replace := "member replace " + idOfKey("m2") + " n0_cert.pem"
 	l.run(0, `user add m2_cert.pem --data {"desk":7} --as m0 --as m1`, "")
-	l.run(command.ExitUndecided, replace+" --as m0", "the old key is also a user.*synod user remove "+idOfKey("m2"))
+	l.run(command.ExitUndecided, replace+" --as m0", "the new key takes the place of "+idOfKey("m2")[:12])
 	for _, dir := range []string{"decider", "away"} {
 		l.must(os.CopyFS(dir, os.DirFS("state")))
 	}
 	l.env["XDG_STATE_HOME"] = "decider"
 	l.run(0, replace+" --as m1", "replaced")
-	users := l.run(0, "user list -o json", `(?s)^.*`+idOfKey("n0")+`.*"desk": 7.*$`)[0]
-	if strings.Contains(users, idOfKey("m2")) {
-		t.Errorf("the replaced key is still a user: %s", users)
-	}
+	l.run(0, "user show "+idOfKey("n0"), `(?s)"desk": 7.*"userId": "`+idOfKey("m2"))
 	l.env["XDG_STATE_HOME"] = "laptop"
 	l.run(0, "status --as n0", "synod member activate --as n0\n")
 	l.env["XDG_STATE_HOME"] = "state"
@@ -178,7 +176,12 @@ func TestStatusPreparesTheRecoveryAfterAReplacement(t *testing.T) {
 	l.run(command.ExitUndecided, step+" --as n0", "has voted")
 	l.env["XDG_STATE_HOME"] = "away"
 	l.run(1, "status --as m0 --service-cert B/cert.pem", "not open")
-	l.run(command.ExitUndecided, step+" --as m0", `(?s)\nsince your last visit on [^\n]*, the members and the users have changed: [^\n]*\n[^\n]*remove user[^\n]*\nyou have voted for proposal [^\n]* has passed\n.*has voted`)
+	l.run(command.ExitUndecided, step+" --as m0", `(?s)\nsince your last visit on [^\n]*, the members, the settings and the users have changed: [^\n]*\nyou have voted for proposal [^\n]*remove user[^\n]* has passed\n.*has voted`)
 	l.env["XDG_STATE_HOME"] = "state"
 	l.run(0, step+" --as m1", "are as you saw them last")
+	// The proposal has remove_user for an ID that stays, and no member may take that for a removal to repeat.
+	l.run(0, "user show "+idOfKey("n0")+" --service-cert B/cert.pem", `"desk": 7`)
+	if strings.Contains(l.run(0, "status --as m1 --service-cert B/cert.pem", "(?s)^.*$")[0], "remov") {
+		t.Error("a member is asked to remove the user whose key was replaced")
+	}
 }

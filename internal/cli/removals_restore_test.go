@@ -171,6 +171,7 @@ func TestRemovalSurvivesARestore(t *testing.T) {
 			}
 			id := s.suspendingProposal(s.approveUntilOpen("m0", "m1"))
 			s.wantServed("B", withoutRemoved)
+			s.run(0, "entry user list --as m0 --state none --service-cert B/cert.pem", `Contributor \(suspended\)`)
 			s.approveUntilOpen("m2")
 			s.pass("add_snp_host_data --arg security_policy= --arg host_data=" + strings.Repeat("ab", 32)) // it drops all other proposals
 			s.pass("remove_snp_host_data --arg host_data=" + strings.Repeat("ab", 32))

@@ -10,6 +10,7 @@ import (
 
 	"synod"
 	"synod/app"
+	"synod/internal/base/holders"
 	"synod/internal/ledgerapp/wire"
 )
 
@@ -19,8 +20,7 @@ const (
 	userRolesMax = 32
 )
 
-// Members and administrators each have a map of users. Of a user's two rows, the later one holds. So
-// administrators can remove a first user, and members can always take the ledger back.
+// Members and administrators each have a map of users; see holders.LaterRow.
 var (
 	granted  = app.MapOf[string, user](wire.GrantedMap)
 	assigned = app.MapOf[string, []string](wire.AssignedMap)
@@ -37,8 +37,8 @@ func (u user) administers() bool { return slices.Contains(u.Roles, wire.Administ
 
 func userOf(tx app.Tx, id string) (user, error) {
 	u, _, err := granted.Get(tx, id)
-	byMembers, _ := tx.VersionOfPreviousWrite(granted.Name(), []byte(id))
-	if byAdministrator, _ := tx.VersionOfPreviousWrite(assigned.Name(), []byte(id)); err == nil && byAdministrator > byMembers {
+	later, _ := holders.LaterRow(tx, []byte(id))
+	if err == nil && later == holders.Assigned {
 		u.Roles, _, err = assigned.Get(tx, id)
 	}
 	for i, role := range u.Roles {
@@ -119,7 +119,7 @@ func (f userForm) show(u user) wire.User {
 
 type userRange struct {
 	nameRange
-	Expiry bool `query:"expiry,optional"` // adds notAfter, which Azure's responses lack
+	Expiry bool `query:"expiry,optional"` // adds notAfter and suspended, which Azure's responses lack
 }
 
 func (f userForm) list(c *app.Context, in userRange) (wire.Users, error) {
@@ -134,6 +134,7 @@ func (f userForm) list(c *app.Context, in userRange) (wire.Users, error) {
 			continue
 		}
 		shown := f.show(u)
+		shown.Suspended = in.Expiry && len(holders.InForce(c.Tx(), holders.RolesKey(id))) > 0
 		dates := validityOf(c, id)
 		if in.Expiry && dates != (validity{}) {
 			shown.NotAfter = time.Unix(dates.end, 0).UTC()

@@ -65,6 +65,8 @@ var afterRecovery = map[string]string{
 	tables.SealedResume:         inDigest,
 	tables.LedgerSignatures:     inDigest,
 	tables.BoundShares:          inDigest,
+	tables.UserIDs:              inDigest,
+	tables.EndedKeys:            inDigest,
 	tables.Seats:                inDigest,
 	tables.Retention:            inDigest,
 	tables.CCFSealedKeys:        inDigest,

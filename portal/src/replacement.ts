@@ -1,7 +1,7 @@
 // The proposal that gives a member new keys. internal/member/replacement has the same rules; the file
 // testdata/replacements.json tests both.
 import type { Member } from './api/portal'
-import { fingerprintOf } from './crypto/x509'
+import { fingerprintOf, memberID, parsePEMCertificate } from './crypto/x509'
 import { fields, own } from './descriptions'
 import type { Action } from './intents'
 import { readKeys, type MemberKeys } from './review'
@@ -16,6 +16,15 @@ export interface Replacement {
   oldId: string
   name: string // safe to show
   keys: MemberKeys
+  user: AsUser
+}
+
+// AsUser is what a replacement does for the member's key as a user.
+export interface AsUser {
+  takes?: string // the ID of the user that the new key becomes
+  data?: unknown // of that user
+  removes: string[] // IDs of users, with takes
+  roles: string[] // that the new key gets in a ledger
 }
 
 export const replacesKeys = (constitution: string) =>
@@ -49,11 +58,13 @@ interface Claim {
   member_data?: Record<string, unknown>
 }
 
+const USER_ACTIONS = ['set_user', 'remove_user', 'set_ledger_user']
 const TEXT_ARGUMENTS = ['replaces', 'cert', 'encryption_pub_key', 'recovery_role']
 
 // claimed returns the arguments of set_member if a proposal has the form of a replacement.
-export function claimed([set, remove, more]: Action[]): Claim | undefined {
-  if (set?.name !== 'set_member' || remove?.name !== 'remove_member' || more) return undefined
+export function claimed([set, remove, ...more]: Action[]): Claim | undefined {
+  if (set?.name !== 'set_member' || remove?.name !== 'remove_member') return undefined
+  if (!more.every(a => USER_ACTIONS.includes(a.name))) return undefined
   const known = Object.entries(fields(set.args)).every(([name, v]) =>
     name === 'member_data' ? isObject(v) && !Array.isArray(v) : TEXT_ARGUMENTS.includes(name) && typeof v === 'string',
   )
@@ -61,7 +72,30 @@ export function claimed([set, remove, more]: Action[]): Claim | undefined {
   return known && claim.cert && claim.replaces && same(remove.args, { member_id: claim.replaces }) ? claim : undefined
 }
 
-// recognise returns the replacement if a proposal changes a member's keys and nothing else.
+// asUser reads the actions that follow the two for the member. It returns undefined if one concerns a third key, as far
+// as the actions themselves show that.
+export function asUser(
+  actions: Action[],
+  keys: { oldId: string; newId: string; certificate: string },
+): AsUser | undefined {
+  const user: AsUser = { removes: [], roles: [] }
+  for (const action of actions) {
+    const args = fields(action.args)
+    const { cert, replaces, roles, user_id } = args
+    const form = `${action.name} ${Object.keys(args).sort().join(' ')}`
+    const id = String(user_id).replaceAll(':', '').toLowerCase()
+    const setsRoles = form === 'set_ledger_user roles user_id' && Array.isArray(roles)
+    const setsUser = /^set_user cert replaces( user_data)?$/.test(form) && typeof cert === 'string'
+    if (setsUser && !user.takes && typeof replaces === 'string' && replaces && samePEM(cert, keys.certificate))
+      Object.assign(user, { takes: replaces, data: args.user_data })
+    else if (form === 'remove_user user_id') user.removes.push(String(user_id))
+    else if (setsRoles && id === keys.newId) user.roles.push(...roles.map(String))
+    else if (!setsRoles || id !== keys.oldId || roles.length) return undefined
+  }
+  return user
+}
+
+// recognise returns the replacement if a proposal changes a member's keys, and nothing else but what its user says.
 export async function recognise(actions: Action[], service: Service): Promise<Replacement | undefined> {
   const claim = claimed(actions)
   const keys = claim && (await readKeys(claim.cert, claim.encryption_pub_key).catch(() => undefined))
@@ -69,7 +103,10 @@ export async function recognise(actions: Action[], service: Service): Promise<Re
   if (!keys || !samePEM(keys.certificate, claim.cert) || !samePEM(keys.encryptionKey, claim.encryption_pub_key))
     return undefined
   const name = nameOf(claim.member_data, claim.cert)
-  const found = { oldId: claim.replaces, name: shown(name || claim.replaces, {}), keys }
+  const newId = await memberID(parsePEMCertificate(keys.certificate).der)
+  const user = asUser(actions.slice(2), { oldId: claim.replaces, newId, certificate: keys.certificate })
+  if (!user) return undefined
+  const found = { oldId: claim.replaces, name: shown(name || claim.replaces, {}), keys, user }
   const old = service.members.find(m => m.memberId === claim.replaces)
   if (!old) return service.enforced ? found : undefined // the constitution has compared it
   const before = old.memberData ?? {}
@@ -98,7 +135,7 @@ const tidy = (pem?: string) => (pem ?? '').replaceAll('\r\n', '\n').trim()
 const samePEM = (a?: string, b?: string) => tidy(a) === tidy(b)
 const isObject = (v: unknown): v is Record<string, unknown> => !!v && typeof v === 'object'
 
-function same(a: unknown, b: unknown): boolean {
+export function same(a: unknown, b: unknown): boolean {
   if (!isObject(a) || !isObject(b)) return a === b
   if (Array.isArray(a) !== Array.isArray(b) || Object.keys(a).length !== Object.keys(b).length) return false
   return Object.keys(a).every(key => Object.hasOwn(b, key) && same(a[key], b[key]))

@@ -44,9 +44,13 @@ export const isKnown = (name: unknown) => typeof name === 'string' && Object.has
 
 export function sentenceOf(a: Action, names: Record<string, string> = {}, described?: Descriptions): string {
   if (!isKnown(a.name)) return ownSentence(a, described?.get(a.name))
-  const pattern = (sentences as Record<string, string>)[a.name]!.replace(
-    /\{([a-z_]+)\?(\w+):(\w+)\}/g,
-    (_, name: string, yes: string, no: string) => (own(a.args, name) === false ? no : yes),
+  const replaces = own(a.args, 'replaces')
+  const passesId = a.name === 'set_user' && typeof replaces === 'string' && replaces !== ''
+  const sentence = passesId
+    ? 'Give user {replaces} the certificate of {cert}'
+    : (sentences as Record<string, string>)[a.name]!
+  const pattern = sentence.replace(/\{([a-z_]+)\?(\w+):(\w+)\}/g, (_, name: string, yes: string, no: string) =>
+    own(a.args, name) === false ? no : yes,
   )
   return pattern.replace(/\{([a-z_]+)\}/g, (_, name: string) => {
     const value = own(a.args, name)

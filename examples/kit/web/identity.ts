@@ -3,7 +3,7 @@ import { nameOf, selfSigned } from './certificate'
 import { type Bytes, Certificate, coseSigner, decodePEM, encodePEM, hex, sha256 } from './client'
 
 export interface Identity {
-  /** The user's ID in the service: SHA-256 of the certificate. */
+  /** SHA-256 of the certificate. It is the user's ID in the service, unless the certificate has replaced another. */
   id: string
   name: string
   /** PEM. */

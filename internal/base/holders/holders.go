@@ -9,6 +9,8 @@ import (
 	"maps"
 	"slices"
 	"strings"
+
+	"synod"
 )
 
 // Group is the value of the parameter rows that asks a node for a List.
@@ -18,7 +20,8 @@ const Group = "access"
 type List struct {
 	// Members has the IDs of the members. The value says whether that member's proposal can suspend users.
 	Members map[string]bool `json:"members"`
-	Users   []string        `json:"users,omitempty"`
+	// Users has the fingerprint of each user's present certificate. So a replaced certificate counts as removed.
+	Users []string `json:"users,omitempty"`
 	// Ledger has the users of the ledger application, by ID.
 	Ledger map[string]LedgerUser `json:"ledger,omitempty"`
 	// Withheld says that Ledger is not the node's present list. A node shows that only to members and their keepers.
@@ -32,11 +35,27 @@ func (l *List) HasProposed(member string) bool {
 	return l != nil && slices.Contains(slices.Concat(slices.Collect(maps.Values(l.Proposed))...), member)
 }
 
-// The tables with the roles of the ledger's users, as in package ledgerapp/wire, which not every node links.
+// The tables with the roles of the ledger's users. Members write Granted, and administrators Assigned.
 const (
 	Granted  = "public:ccf.gov.synod.ledger_users"
 	Assigned = "public:confidentialledger.users"
 )
+
+// Versions is a transaction.
+type Versions interface {
+	VersionOfPreviousWrite(table string, key []byte) (synod.SeqNo, bool)
+}
+
+// LaterRow returns the table whose row holds for a user of the ledger, and when that row was written. Of a user's two
+// rows, the later one holds. So administrators can remove a first user, and members can always take the ledger back.
+func LaterRow(tx Versions, id []byte) (table string, written synod.SeqNo) {
+	byMembers, _ := tx.VersionOfPreviousWrite(Granted, id)
+	byAdministrator, _ := tx.VersionOfPreviousWrite(Assigned, id)
+	if byAdministrator > byMembers {
+		return Assigned, byAdministrator
+	}
+	return Granted, byMembers
+}
 
 // LedgerUser has the arguments of set_ledger_user.
 type LedgerUser struct {
@@ -103,6 +122,7 @@ type Reader interface {
 
 // These repeat names of package tables, which applications do not import.
 const (
+	endedKeys   = "public:ccf.gov.synod.ended_keys"
 	suspensions = "public:synod.internal.suspensions"
 	proposals   = "public:ccf.gov.proposals_info"
 )

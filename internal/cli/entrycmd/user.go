@@ -35,7 +35,8 @@ func newUserList(env *command.Env) *cobra.Command {
 		Short: "List all users of a ledger, with their roles and when they expire",
 		Long: `Only an administrator may list the users. A certificate's ID is its SHA-256
 fingerprint. Its end is unknown until the user writes, or until you add the user
-again with the file of its certificate.`,
+again with the file of its certificate. A user is suspended if a recovery has
+brought it back, and members are voting on its removal.`,
 		Example: "  synod entry user list",
 		Args:    command.Args(cobra.NoArgs),
 	}
@@ -51,7 +52,11 @@ again with the file of its certificate.`,
 			return adviseOnUsers(err)
 		}
 		return command.PrintList(p, users, []string{"user", "roles", "expires"}, func(u wire.User) []string {
-			return []string{oneLine(u.UserID, 256), showRoles(u.AssignedRoles), showEnd(u.NotAfter)}
+			roles := showRoles(u.AssignedRoles)
+			if u.Suspended {
+				roles += " (suspended)"
+			}
+			return []string{oneLine(u.UserID, 256), roles, showEnd(u.NotAfter)}
 		})
 	}
 	return c

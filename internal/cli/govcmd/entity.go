@@ -39,11 +39,7 @@ func nameColumn(data json.RawMessage, certificate string) string {
 	return printable.OneLine(printable.Escape(name))
 }
 
-// newRemove makes the command that removes a member or user.
-func newRemove(env *command.Env, what, long string) *cobra.Command {
-	return propose.NewCommand(env, removalOf(what, long))
-}
-
+// removalOf describes the command that removes a member or user.
 func removalOf(what, long string) propose.Spec {
 	return propose.Spec{
 		Use: "remove ID", Short: "Propose to remove a " + what + ", and vote for it", Long: long,
@@ -112,6 +108,7 @@ var idArguments = map[[2]string]command.Resolver{
 	{"remove_member", "member_id"}:               command.ResolveMember,
 	{"set_member_data", "member_id"}:             command.ResolveMember,
 	{"set_member", "replaces"}:                   command.ResolveMember,
+	{"set_user", "replaces"}:                     command.ResolveUser,
 	{"remove_user", "user_id"}:                   command.ResolveUser,
 	{"set_user_data", "user_id"}:                 command.ResolveUser,
 	{"remove_node", "node_id"}:                   command.ResolveNode,

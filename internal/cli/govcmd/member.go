@@ -26,6 +26,7 @@ func NewMember(env *command.Env) *cobra.Command {
 func newMemberRemove(env *command.Env) *cobra.Command {
 	return newMemberChange(env, "keep", removalOf("member", `Proposes remove_member. A member with a recovery share can only be removed if
 enough other shareholders remain. The service then creates a new ledger secret.
+The member's key also ends as a user, and in a ledger's roles.
 
 The command first shows how many lost keys the network survives, before and
 after the change. With --recovery-threshold auto, the same proposal lowers the

@@ -48,8 +48,8 @@ The first member of --as proposes, unless an equal proposal is open. So the othe
 members run the same command, or synod proposal vote. Exit code 6: the proposal
 needs more votes.
 
-If the old key is also a user, of the application or of a ledger, a second
-proposal moves that user's data or roles to the new key, and removes the old one.
+The proposal ends all that the old key could do. If it is also a user, the new
+key gets that user's ID and data, and its roles in a ledger.
 
 With one or two members, a key that nobody holds would end all voting. There, the
 new key must be able to sign on this machine, or you confirm that the member
@@ -93,6 +93,7 @@ func (r *memberReplace) run(member, certificateFile string) error {
 	if err != nil {
 		return hint.Add(err, adviceOnKeys(err, old.ID == keys.ID()))
 	}
+	actions = append(actions, r.userActions(ctx, cl, old, keys)...)
 	body, err := client.ProposalBody(actions...)
 	if err != nil {
 		return err
@@ -104,14 +105,12 @@ func (r *memberReplace) run(member, certificateFile string) error {
 	if err := r.preview(ctx, cl, service, body); err != nil {
 		return err
 	}
-	user := r.planUser(ctx, cl, old, keys)
 	if err := r.confirm(service, keys); err != nil {
 		return err
 	}
 	if r.offline.Wanted() {
 		return r.offline.Write(r.cmd, r.printer, "members/proposals:create", client.Message{Kind: client.KindProposal, Payload: body})
 	}
-	r.decideUser(ctx, cl, user)
 	return r.decide(ctx, cl, body, old, keys.ID())
 }
 

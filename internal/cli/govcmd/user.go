@@ -20,11 +20,11 @@ func NewUser(env *command.Env) *cobra.Command {
 	return command.NewGroup("user", "Users of a service, and their keys",
 		newKeygen(env, "user"), newUserAdd(env), newUserRenew(env), newUserReplace(env), newUserList(env),
 		newShow(env, "show ID", "Show a user", "  synod user show 5f3c…", entityPath("user")),
-		newRemove(env, "user", "Proposes remove_user: requests of that user are refused from then on."), newSetData(env, "user"))
+		newUserRemove(env), newSetData(env, "user"))
 }
 
 func newUserAdd(env *command.Env) *cobra.Command {
-	var data string
+	var data, earlierID string
 	c := propose.NewCommand(env, propose.Spec{
 		Use: "add CERTIFICATE", Short: "Propose a user, and vote for it",
 		Long:    "Proposes set_user for the certificate, PEM or DER, with an ECDSA, RSA or Ed25519\nkey. Of a chain in any order, it takes the leaf.",
@@ -45,7 +45,21 @@ func newUserAdd(env *command.Env) *cobra.Command {
 					return client.Action{}, "", err
 				}
 			}
+			if earlierID != "" {
+				var isID bool
+				id, isID = command.FullID(earlierID)
+				if !isID {
+					return client.Action{}, "", command.Usagef(c, "--id takes all 64 digits of a user's ID")
+				}
+				act["replaces"], earlierID = id, id
+			}
 			return client.Action{Name: "set_user", Args: act}, "user " + id + " added", nil
+		},
+		Plan: func(ctx context.Context, c *cobra.Command, cl *client.Client, add client.Action) ([]client.Action, error) {
+			if earlierID == "" {
+				return []client.Action{add}, nil
+			}
+			return []client.Action{add, removeUser(earlierID)}, checkNodesAt(ctx, c, cl)
 		},
 		After: func(ctx context.Context, cl *client.Client, a []string) {
 			if isLedger(ctx, cl) {
@@ -55,6 +69,8 @@ func newUserAdd(env *command.Env) *cobra.Command {
 		},
 	})
 	c.Flags().StringVar(&data, "data", "", "the user's data, which the application can read: a JSON object, or a file with one")
+	c.Flags().StringVar(&earlierID, "id", "", "give the certificate the ID of an earlier user, and so all that the application has stored for that user")
+	command.AddYes(c)
 	return c
 }
 

@@ -1,6 +1,7 @@
 package govcmd
 
 import (
+	"cmp"
 	"context"
 	"crypto/x509"
 	"encoding/json"
@@ -15,11 +16,11 @@ import (
 	"synod"
 	"synod/client"
 	"synod/internal/base/hint"
-	"synod/internal/base/sha256hex"
 	"synod/internal/cli/command"
 	"synod/internal/cli/propose"
 	"synod/internal/crypto/identity"
-	"synod/internal/ledgerapp/wire"
+	"synod/internal/govwire"
+	"synod/internal/store/userkeys"
 )
 
 // handover moves the rights of a user from one certificate to another.
@@ -28,6 +29,7 @@ type handover struct {
 	conn      *command.Conn
 	as, roles []string
 	keepOld   bool
+	newKey    bool
 
 	// connect sets these.
 	service       *client.Client
@@ -36,13 +38,15 @@ type handover struct {
 	voters        []string       // the names of those who act, and are members
 	administrator *client.Client // nil unless one of those who act is a ledger's administrator
 
+	id       string           // of the user in an application, once find has seen it
 	proposal *client.Proposal // nil unless move has made one
 }
 
 // userRights is what a service has stored about a user.
 type userRights struct {
-	roles []string        // in a ledger
-	data  json.RawMessage // in other applications
+	roles []string // in a ledger
+	id    string   // in other applications
+	data  json.RawMessage
 }
 
 func newHandover(env *command.Env, c *cobra.Command) *handover {
@@ -52,6 +56,7 @@ func newHandover(env *command.Env, c *cobra.Command) *handover {
 	f.BoolVar(&h.keepOld, "keep-old", false, "leave the old certificate its rights too, for programs that still run with it")
 	f.StringArrayVar(&h.roles, "role", nil, "in a ledger: give this role, and do not look up the old ones; may be repeated")
 	propose.AddReasonFlags(c)
+	command.AddYes(c)
 	return h
 }
 
@@ -139,14 +144,14 @@ func (h *handover) find(ctx context.Context, certs ...*x509.Certificate) (*x509.
 		return h.findInLedger(ctx, certs)
 	}
 	for _, cert := range certs {
-		var user struct {
-			Row struct { // as in CCF, the route shows the table's whole row
-				Data json.RawMessage `json:"user_data"`
-			} `json:"userData"`
+		var user govwire.User
+		err := h.service.Governance(ctx, govwire.ResourceUsers+"/"+fingerprintOf(cert), &user)
+		if err != nil && !synod.HasStatus(err, http.StatusNotFound) {
+			return nil, userRights{}, err
 		}
-		err := h.service.Governance(ctx, "service/users/"+sha256hex.Sum(cert.Raw), &user)
-		if !synod.HasStatus(err, http.StatusNotFound) {
-			return cert, userRights{data: user.Row.Data}, err
+		if userkeys.Admits([]byte(user.Certificate), fingerprintOf(cert)) { // a replaced first certificate still names the user
+			h.id = user.ID
+			return cert, userRights{id: user.ID, data: dataOf(user)}, nil
 		}
 	}
 	return nil, userRights{}, nil
@@ -169,12 +174,12 @@ func (h *handover) accepts(ctx context.Context, name string, cert *x509.Certific
 
 // move gives next the rights, and takes them from old. The error is a *propose.Undecided while votes are missing.
 func (h *handover) move(ctx context.Context, old, next *x509.Certificate, rights userRights) error {
-	if h.administrator != nil {
+	if h.administrator != nil && !h.newKey {
 		return h.moveAsAdministrator(ctx, old, next, rights.roles)
 	}
-	actions := []client.Action{h.grant(next, rights), h.revoke(old)}
-	if h.keepOld {
-		actions = actions[:1]
+	actions, err := h.actions(ctx, old, next, rights)
+	if err != nil {
+		return err
 	}
 	body, err := client.ProposalBody(actions...)
 	if err != nil {
@@ -188,25 +193,48 @@ func (h *handover) move(ctx context.Context, old, next *x509.Certificate, rights
 	return err
 }
 
-// grant returns the action that gives a certificate the rights. For a ledger it has only the fingerprint, because
-// proposals are public and a certificate can name a person.
-func (h *handover) grant(cert *x509.Certificate, rights userRights) client.Action {
-	if h.isLedger {
-		return client.Action{Name: wire.SetUserAction, Args: wire.Grant{UserID: wire.Fingerprint(cert.Raw), Roles: rights.roles}}
+// actions returns the proposal of move.
+func (h *handover) actions(ctx context.Context, old, next *x509.Certificate, rights userRights) ([]client.Action, error) {
+	var actions []client.Action
+	switch {
+	case h.isLedger && (h.keepOld || h.newKey):
+		actions = []client.Action{setRoles(next, rights.roles)}
+	case h.isLedger:
+		actions = []client.Action{setRoles(next, rights.roles), setRoles(old, []string{})}
+	case h.keepOld:
+		actions = passID(rights.id, rights.data, next, old)
+	default:
+		actions = passID(rights.id, rights.data, next)
 	}
-	return client.Action{Name: "set_user", Args: map[string]any{"cert": identity.CertPEM(cert.Raw), "user_data": rights.data}}
+	if h.newKey {
+		users, err := govwire.ReadUsers(ctx, h.service.Governance)
+		if err != nil {
+			return nil, err
+		}
+		others := slices.DeleteFunc(users, func(u govwire.User) bool { return u.ID == rights.id })
+		actions = append(actions, endKey(others, old, h.isLedger)...)
+	}
+	if h.isLedger {
+		return actions, nil
+	}
+	return actions, checkNodesKeepIDs(ctx, h.cmd, h.service)
 }
 
-// revoke returns the action that takes all rights from a certificate.
-func (h *handover) revoke(cert *x509.Certificate) client.Action {
-	if h.isLedger {
-		return h.grant(cert, userRights{roles: []string{}})
+// checkNewKey refuses a replacement that would leave the old key some access.
+func (h *handover) checkNewKey(ctx context.Context, old *x509.Certificate) error {
+	if len(h.voters) == 0 {
+		return errors.New("only members can end all certificates of a key: pass a member with --as")
 	}
-	return client.Action{Name: "remove_user", Args: map[string]any{"user_id": sha256hex.Sum(cert.Raw)}}
+	member, err := memberWithKeyOf(ctx, h.service, old)
+	if member != "" {
+		return hint.Add(fmt.Errorf("the old key is also member %s, and would keep its vote", command.ShortID(member)),
+			"synod member replace replaces it as a member and as a user")
+	}
+	return err
 }
 
 func (h *handover) print(p *command.Printer, cert *x509.Certificate, file string) error {
-	id := sha256hex.Sum(cert.Raw)
+	id := cmp.Or(h.id, fingerprintOf(cert))
 	result := map[string]any{"id": id, "file": file, "notAfter": cert.NotAfter, "proposal": h.proposal}
 	return p.Line(result, "renewed: %s is valid until %s, as user %s", file, cert.NotAfter.UTC().Format(time.DateOnly), id)
 }

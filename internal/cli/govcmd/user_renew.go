@@ -16,14 +16,14 @@ import (
 	"synod/internal/crypto/identity"
 	"synod/internal/member/pemfile"
 	"synod/internal/store/keyfile"
+	"synod/internal/store/userkeys"
 )
 
 const handoverHelp = `
 
-The new certificate gets the old one's roles in a ledger, or its data in another
-application, and the old one loses them. A user's ID is the digest of its
-certificate, so the ID changes: what an application has stored under the old ID
-stays there.
+The user keeps its ID and its data, so an application finds all that it has
+stored. In a ledger, the new certificate gets the old one's roles. The old
+certificate loses its access.
 
 In a ledger, an administrator with a valid certificate decides this alone.
 Otherwise members vote. Exit code 6: votes of other members are missing.`
@@ -121,18 +121,26 @@ func (h *handover) renew(ctx context.Context, name string, files *keyfile.Renewa
 func newUserReplace(env *command.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "replace OLD NEW --as MEMBER",
-		Short: "Accept the renewed certificate of another user",
+		Short: "Accept the renewed certificate of another user, or its new key",
 		Long: `OLD and NEW are files with certificates of the same key. The command needs none of
-the user's secrets, and changes no file.` + handoverHelp,
+the user's secrets, and changes no file.
+
+If the key is lost or stolen, pass --new-key. Members then always vote, and the
+old key ends under all its certificates. Whoever holds the new key gets all that
+the user has, so confirm with the user that NEW is theirs.` + handoverHelp,
 		Example: "  synod user replace ann_cert.pem ann_next_cert.pem --as keys/member0",
 		Args:    command.Args(cobra.ExactArgs(2)),
 	}
 	p, h := command.NewPrinter(env, c), newHandover(env, c)
+	c.Flags().BoolVar(&h.newKey, "new-key", false, "NEW has another key than OLD")
 	c.RunE = func(cmd *cobra.Command, a []string) error {
 		if len(h.as) == 0 {
 			return command.Usagef(cmd, "pass a member, or a ledger's administrator, with --as")
 		}
-		old, next, err := readRenewed(a[0], a[1])
+		if h.newKey && h.keepOld {
+			return command.Usagef(cmd, "--new-key ends the old key: leave out --keep-old")
+		}
+		old, next, err := readRenewed(a[0], a[1], h.newKey)
 		if err != nil {
 			return err
 		}
@@ -141,6 +149,12 @@ the user's secrets, and changes no file.` + handoverHelp,
 			return err
 		}
 		defer done()
+		if h.newKey {
+			err = h.checkNewKey(ctx, old)
+		}
+		if err != nil {
+			return err
+		}
 		found, rights, err := h.find(ctx, old, next)
 		if err != nil {
 			return err
@@ -160,9 +174,9 @@ the user's secrets, and changes no file.` + handoverHelp,
 }
 
 // readRenewed reads a certificate and its renewal. Anybody can send an administrator two files, so
-// another key is refused: it would take over the user's rights. A stranger's certificate for the user's key would
+// another key is refused without newKey: it would take over the user's rights. A stranger's certificate for the user's key would
 // lock the user out, and an application may give rights by the subject.
-func readRenewed(oldFile, nextFile string) (old, next *x509.Certificate, err error) {
+func readRenewed(oldFile, nextFile string, newKey bool) (old, next *x509.Certificate, err error) {
 	old, err = readLeaf(oldFile)
 	if err != nil {
 		return nil, nil, err
@@ -175,9 +189,12 @@ func readRenewed(oldFile, nextFile string) (old, next *x509.Certificate, err err
 	switch {
 	case old.Equal(next):
 		err = fmt.Errorf("%s and %s are the same certificate", oldFile, nextFile)
-	case !bytes.Equal(old.RawSubjectPublicKeyInfo, next.RawSubjectPublicKeyInfo):
-		err = fmt.Errorf("%s has another key than %s, so it is no renewal: add it as a new user", nextFile, oldFile)
-	case !bytes.Equal(old.RawSubject, next.RawSubject):
+	case newKey && userkeys.SameKey(old, next):
+		err = fmt.Errorf("%s has the same key as %s: leave out --new-key, or make a new key", nextFile, oldFile)
+	case !newKey && !userkeys.SameKey(old, next):
+		err = fmt.Errorf("%s has another key than %s, so it is no renewal: if the user has a new key, pass --new-key", nextFile, oldFile)
+	case newKey && !now.Before(next.NotBefore) && !now.After(next.NotAfter): // members vote on its subject and issuer
+	case !newKey && !bytes.Equal(old.RawSubject, next.RawSubject):
 		err = fmt.Errorf("%s has the subject %.100q instead of %.100q, so it is no renewal: add it as a new user", nextFile, next.Subject, old.Subject)
 	case isSelfSigned(old) && !isSelfSigned(next):
 		err = fmt.Errorf("%s is not signed with the user's key, so anybody can have made it: ask the user to run synod user renew", nextFile)

@@ -37,7 +37,7 @@ func TestRenewalKeepsSubjectAndIssuer(t *testing.T) {
 		"with a new name":  {selfSigned, write("root", "root", own), "subject"},
 		"without a CA now": {issued, selfSigned, "self-signed"},
 	} {
-		_, _, err := readRenewed(c.old, c.next)
+		_, _, err := readRenewed(c.old, c.next, false)
 		if (err == nil) != (c.refusal == "") || (err != nil && !strings.Contains(err.Error(), c.refusal)) {
 			t.Errorf("%s: got %v, want %q", name, err, c.refusal)
 		}

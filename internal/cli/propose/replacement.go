@@ -6,15 +6,17 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
-	"net/url"
+	"reflect"
 	"slices"
 
 	"synod/client"
 	"synod/internal/base/printable"
 	"synod/internal/cli/command"
 	"synod/internal/consortium/tally"
+	"synod/internal/crypto/identity"
 	"synod/internal/govwire"
 	"synod/internal/member/replacement"
+	"synod/internal/store/userkeys"
 )
 
 // ShowCheckCodes prints what voters compare before they add a member or replace its key. For other proposals it prints nothing.
@@ -32,16 +34,35 @@ func ShowCheckCodes(ctx context.Context, env *command.Env, w io.Writer, read tal
 		_, _ = fmt.Fprintln(w, "warning: this is no plain replacement of a present member's keys: compare its name, data, keys and recovery role with synod member show")
 	default:
 		_, _ = io.WriteString(w, r.Comparison(env.CheckCode))
-		warnOfUser(ctx, w, read, r)
+		warnOfOtherUsers(ctx, w, read, service, r)
 	}
 }
 
-// warnOfUser tells voters if the old certificate is also a user's, which only a second proposal ends.
-func warnOfUser(ctx context.Context, w io.Writer, read tally.Reader, r *replacement.Replacement) {
-	var user json.RawMessage
-	err := read(ctx, govwire.ResourceUsers+"/"+url.PathEscape(string(r.Old)), &user)
-	if err == nil {
-		_, _ = fmt.Fprintf(w, "warning: the old key is also a user, until a second proposal ends that. If synod member replace makes none, run: synod user remove %s\n", printable.OneLine(string(r.Old)))
+// warnOfOtherUsers tells voters if a replacement touches a user that does not have the old key, or changes a user's data.
+func warnOfOtherUsers(ctx context.Context, w io.Writer, read tally.Reader, service replacement.Service, r *replacement.Replacement) {
+	old, isMember := service.Member(r.Old)
+	if !isMember || (r.User.Takes == "" && len(r.User.Removes) == 0) {
+		return
+	}
+	users, err := govwire.ReadUsers(ctx, read)
+	if err != nil {
+		_, _ = fmt.Fprintf(w, "warning: cannot tell whether these users have the old key: %s\n", err)
+		return
+	}
+	for _, user := range users {
+		row := []byte(user.Certificate)
+		isNamed := func(name string) bool { return name == user.ID || userkeys.Admits(row, name) }
+		var stored struct {
+			Data any `json:"user_data"`
+		}
+		_ = json.Unmarshal(user.Data, &stored) // without a row, there is no data
+		switch {
+		case !slices.ContainsFunc(r.User.Removes, isNamed):
+		case !identity.SameKey(user.Certificate, old.Certificate):
+			_, _ = fmt.Fprintf(w, "warning: user %.12s does not have the old key, and this proposal takes its access away\n", printable.OneLine(user.ID))
+		case isNamed(r.User.Takes) && !reflect.DeepEqual(stored.Data, r.User.Data):
+			_, _ = fmt.Fprintf(w, "warning: this proposal also changes the data of user %.12s\n", printable.OneLine(user.ID))
+		}
 	}
 }
 

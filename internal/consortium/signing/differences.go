@@ -29,6 +29,7 @@ var rowGroups = map[string]string{
 var rowNames = map[string]string{
 	tables.MemberCerts: "the member %.64q", tables.Members: "the data or status of member %.64q", tables.MemberEncryptionKeys: "the encryption key of member %.64q",
 	tables.UserCerts: "the user %.64q", tables.Users: "the data of user %.64q",
+	tables.UserIDs: "the user ID for the certificate %.64q", tables.EndedKeys: "the end of the key %.64q",
 	tables.JWTIssuers: "the token issuer %.200q", tables.CACertBundles: "the CA bundle %.100q",
 	tables.Modules: "the module %.100q", tables.Endpoints: "the endpoint %.100q", tables.Seats: "the seat %.64q",
 }

@@ -9,6 +9,8 @@ import (
 	"regexp"
 	"strings"
 	"time"
+
+	"synod/internal/base/holders"
 )
 
 // The built-in roles. Each may do all that the one before it may.
@@ -20,8 +22,8 @@ const (
 
 // The public maps with the users' roles. Of a user's two rows, the later one holds.
 const (
-	GrantedMap  = "public:ccf.gov.synod.ledger_users" // by members: {"roles": […]}
-	AssignedMap = "public:confidentialledger.users"   // by administrators: […]
+	GrantedMap  = holders.Granted  // by members: {"roles": […]}
+	AssignedMap = holders.Assigned // by administrators: […]
 )
 
 // BuiltInRole returns the usual spelling of a built-in role, whose case does not matter.
@@ -71,6 +73,8 @@ type User struct {
 	UserID        string   `json:"userId,omitempty"`
 	// NotAfter is the end of the user's certificate or token. Only a list with expiry=true has it, if it is known.
 	NotAfter time.Time `json:"notAfter,omitzero"`
+	// Suspended says that members are voting on the removal of roles that a recovery has brought back. Only that list has it.
+	Suspended bool `json:"suspended,omitempty"`
 }
 
 // DatesOf returns the query with which an administrator tells a ledger the dates of a user's certificate. cert may be nil.

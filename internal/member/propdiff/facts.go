@@ -38,6 +38,8 @@ var subjects = map[string]string{
 	tables.Members:                      "Member {key}",
 	tables.MemberAcks:                   "",
 	tables.UserCerts:                    "Certificate of user {key}",
+	tables.UserIDs:                      "",
+	tables.EndedKeys:                    "End of all access with the key {key}",
 	tables.Users:                        "User {key}",
 	tables.Nodes:                        "Node {key}",
 	tables.NodeEndorsedCertificates:     "",

@@ -16,6 +16,7 @@ import (
 	"synod/internal/script/js"
 	"synod/internal/store/kv"
 	"synod/internal/store/tables"
+	"synod/internal/store/userkeys"
 	"synod/internal/trust/evidence"
 )
 
@@ -80,10 +81,20 @@ func (s *State) Preview(ctx context.Context, body []byte) (*Preview, error) {
 	if err := json.Unmarshal(verdict, &valid); err != nil || !valid.Valid {
 		return nil, fmt.Errorf("%w: %s", ErrRefused, cmp.Or(rules.RetentionAdvice(valid.Description), valid.Description))
 	}
+	moves, err := userkeys.PlanMoves(tx, body)
+	if err != nil {
+		return nil, fmt.Errorf("%w: %w", ErrRefused, err)
+	}
+	endings := userkeys.PlanEndings(tx, body)
 	p := &Preview{}
 	if _, err := run("apply", js.GovReadWrite, p.effects(), string(body), proposalID); err != nil {
 		return nil, err
 	}
+	err = moves.Finish(tx)
+	if err != nil {
+		return nil, fmt.Errorf("%w: %w", ErrRefused, err)
+	}
+	endings.Finish(tx)
 	p.compare(s.store, tx)
 	before := s.store.Begin()
 	defer before.Release()

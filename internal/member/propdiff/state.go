@@ -16,6 +16,7 @@ import (
 	"synod/internal/govwire/displayname"
 	"synod/internal/store/kv"
 	"synod/internal/store/tables"
+	"synod/internal/store/userkeys"
 	"synod/internal/trust/evidence"
 	"synod/internal/verify/ledgercheck"
 )
@@ -240,6 +241,12 @@ func (c *copier) users() error {
 	}
 	for _, u := range users {
 		c.raw(tables.UserCerts, u.ID, []byte(u.Certificate))
+		fingerprints := userkeys.Fingerprints([]byte(u.Certificate))
+		if len(fingerprints) > 0 && fingerprints[0] != u.ID {
+			for _, fingerprint := range append(fingerprints, u.ID) {
+				c.raw(tables.UserIDs, fingerprint, []byte(u.ID))
+			}
+		}
 		if len(u.Data) > 0 && string(u.Data) != "null" {
 			c.raw(tables.Users, u.ID, u.Data)
 		}

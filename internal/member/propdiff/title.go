@@ -136,6 +136,10 @@ func (d Described) sentence(a tables.ProposedAction, names map[string]string) st
 	if !ok {
 		return d.ownSentence(a.Name, args)
 	}
+	replaces, _ := args["replaces"].(string)
+	if a.Name == "set_user" && replaces != "" {
+		pattern = "Give user {replaces} the certificate of {cert}"
+	}
 	pattern = choice.ReplaceAllStringFunc(pattern, func(c string) string {
 		parts := choice.FindStringSubmatch(c)
 		if args[parts[1]] == false {

@@ -53,6 +53,7 @@ type Replacement struct {
 	Old  synod.MemberID
 	New  Keys
 	Name string // of the member afterwards, or ""
+	User AsUser
 
 	data map[string]any
 	role string
@@ -61,7 +62,7 @@ type Replacement struct {
 // Claimed returns the replacement that a proposal has the form of, or nil. Service.Recognise checks the claim.
 func Claimed(body []byte) *Replacement {
 	actions, err := tables.ProposedActions(body)
-	if err != nil || len(actions) != 2 || actions[0].Name != "set_member" || actions[1].Name != "remove_member" {
+	if err != nil || len(actions) < 2 || actions[0].Name != "set_member" || actions[1].Name != "remove_member" {
 		return nil
 	}
 	// A struct would also match keys in another case, which the constitution ignores.
@@ -90,6 +91,9 @@ func Claimed(body []byte) *Replacement {
 		return nil
 	}
 	r.Old = synod.MemberID(old)
+	if !r.readUser(actions[2:]) {
+		return nil
+	}
 	r.Name = displayname.Of(r.data, r.New.Certificate)
 	return r
 }
@@ -107,7 +111,7 @@ func (k Keys) arePlain() bool {
 	return k.ID() != "" && isOnly(k.Certificate, "CERTIFICATE") && (k.EncryptionKey == "" || isOnly(k.EncryptionKey, "PUBLIC KEY"))
 }
 
-// Recognise returns the replacement if a proposal changes a member's keys and nothing else. Otherwise it returns nil.
+// Recognise returns the replacement if a proposal changes a member's keys, and nothing else but what Replacement.User says. Otherwise it returns nil.
 func (s Service) Recognise(body []byte) *Replacement {
 	r := Claimed(body)
 	if r == nil {
@@ -141,7 +145,7 @@ func (r *Replacement) Who() string { return cmp.Or(r.Name, string(r.Old)) }
 
 // Comparison returns the lines that a voter reads. show is as for CheckCodes.
 func (r *Replacement) Comparison(show func(digits string) string) string {
-	return fmt.Sprintf("old key     %.12s\nnew key     %.12s\ncheck code  %s\n"+
+	return fmt.Sprintf("old key     %.12s\nnew key     %.12s\ncheck code  %s\n%s"+
 		"Before you vote, compare the check code with the member over another channel, such as the phone. It covers both new keys.\n",
-		printable.OneLine(string(r.Old)), string(r.New.ID()), show(r.New.CheckCode()))
+		printable.OneLine(string(r.Old)), string(r.New.ID()), show(r.New.CheckCode()), r.User.lines())
 }

@@ -9,6 +9,8 @@ import (
 	"encoding/json"
 	"fmt"
 	"sync/atomic"
+
+	"synod/internal/store/userkeys"
 )
 
 // Cache keeps results of parsing, hashing and verifying for one session: the client's
@@ -20,6 +22,7 @@ type Cache struct {
 	UnknownKey func(iss string)
 
 	cert  atomic.Pointer[certificate]
+	user  atomic.Pointer[userRow]
 	row   atomic.Pointer[dataRow]
 	token atomic.Pointer[verifiedToken]
 	share atomic.Pointer[tokenShare]
@@ -66,6 +69,21 @@ func (c *Cache) certificate(der []byte) (*certificate, error) {
 	}
 	c.cert.Store(e)
 	return e, nil
+}
+
+// userRow is a row of users.certs, and the fingerprints of the certificates that it admits.
+type userRow struct {
+	row          []byte
+	fingerprints []string
+}
+
+func (c *Cache) fingerprints(row []byte) []string {
+	known := c.user.Load()
+	if known == nil || !bytes.Equal(known.row, row) {
+		known = &userRow{row: row, fingerprints: userkeys.Fingerprints(row)}
+		c.user.Store(known)
+	}
+	return known.fingerprints
 }
 
 // dataRow is a row of users.info or members.info and the data in it.

@@ -1,9 +1,12 @@
 package auth
 
 import (
+	"slices"
+
 	"synod/app"
 	"synod/internal/base/holders"
 	"synod/internal/store/tables"
+	"synod/internal/store/userkeys"
 )
 
 // userCert accepts the certificate of a user, if it is within its dates (CCF:
@@ -16,7 +19,9 @@ func (a *attempt) userCert() (*app.Caller, *refusal, error) {
 	if no != nil {
 		return nil, no, nil
 	}
-	if !a.tx.Has(tables.UserCerts, cert.key) {
+	id, hasPassedOn := userkeys.IDOf(a.tx, cert.key)
+	row, isUser := a.tx.Get(tables.UserCerts, id)
+	if !isUser || (hasPassedOn && !slices.Contains(a.cache.fingerprints(row), cert.id)) {
 		return nil, refuse("Could not find matching user certificate"), nil
 	}
 	return a.withData("user_cert", cert.id, cert.key, cert.der, userData)
@@ -81,10 +86,25 @@ var (
 	memberData = dataSource{tables.Members, "member_data"}
 )
 
-// withData returns a user or member as a caller, with its data from governance. key is id as bytes.
+// isSuspended reports whether an open proposal suspends the user with an ID or a fingerprint.
+func (a *attempt) isSuspended(name string) bool {
+	return len(holders.InForce(a.tx, holders.UserKey(name))) > 0
+}
+
+// withData returns a user or member as a caller, with its data from governance. id is the certificate's
+// fingerprint, and key is id as bytes. A user may have got its ID from an earlier certificate.
 func (a *attempt) withData(policy, id string, key, der []byte, src dataSource) (*app.Caller, *refusal, error) {
-	if src == userData && len(holders.InForce(a.tx, holders.UserKey(id))) > 0 {
-		return nil, refuse("A recovery has brought this user back, and members are voting on its removal"), nil
+	if src == userData {
+		isSuspended := a.isSuspended(id)
+		first, hasPassedOn := userkeys.IDOf(a.tx, key)
+		if hasPassedOn {
+			id, key = string(first), first
+			row, _ := a.tx.Get(tables.UserCerts, key)
+			isSuspended = a.isSuspended(id) || slices.ContainsFunc(a.cache.fingerprints(row), a.isSuspended)
+		}
+		if isSuspended {
+			return nil, refuse("A recovery has brought this user back, and members are voting on its removal"), nil
+		}
 	}
 	caller := &app.Caller{Policy: policy, ID: id, Cert: der}
 	if row, ok := a.tx.Get(src.table, key); ok {

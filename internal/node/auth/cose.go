@@ -14,6 +14,7 @@ import (
 	"synod/internal/crypto/cose"
 	"synod/internal/crypto/identity"
 	"synod/internal/store/tables"
+	"synod/internal/store/userkeys"
 )
 
 const contentTypeCOSE = "application/cose"
@@ -211,6 +212,9 @@ func (a *attempt) verifySigner(m *cose.Message, table, unknown string, verify fu
 		return nil, refuseCOSE("Unsupported algorithm: %d", m.Alg), nil
 	}
 	text, ok := a.tx.Get(table, m.KID)
+	if table == tables.UserCerts {
+		text, ok = userkeys.Signer(a.tx, m.KID)
+	}
 	if !ok {
 		return nil, refuseCOSE("%s", unknown), nil
 	}

@@ -66,6 +66,10 @@ func (g *gov) create(c *app.Context, response func(*proposal) any) error {
 	if err := g.checkReplay(tx, caller.COSE.CreatedAt, caller.COSE.Signature, id); err != nil {
 		return err
 	}
+	err = g.checkUsers(tx, p)
+	if err != nil {
+		return err
+	}
 	err = g.suspend(tx, p)
 	if err != nil {
 		return errTable(err)

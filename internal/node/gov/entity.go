@@ -6,6 +6,7 @@ import (
 	"synod"
 	"synod/app"
 	"synod/internal/store/tables"
+	"synod/internal/store/userkeys"
 )
 
 // addedMembers is the table in which the managed constitution lists the members who are no founders.
@@ -104,6 +105,7 @@ func (g *gov) getUser(c *app.Context) error {
 	if err != nil {
 		return err
 	}
+	id = userkeys.Named(c.Tx(), id)
 	cert, ok := c.Tx().Get(tables.UserCerts, []byte(id))
 	if !ok {
 		return synod.Errorf(404, synod.CodeResourceNotFound, "User %s does not exist.", synod.UserID(id))

@@ -55,6 +55,8 @@ type Config struct {
 	Now func() time.Time
 	// OnHardware makes a new constitution end all open proposals; see DropOpen.
 	OnHardware bool
+	// Wrote is only for a replay. It reports whether the replayed transaction has written a table.
+	Wrote func(table string) bool
 }
 
 // gov has the configuration of the handlers. Its only other state is the keepers' reports.
@@ -66,6 +68,7 @@ type gov struct {
 	app    *app.App
 
 	onHardware bool
+	wrote      func(table string) bool
 	reports    reports
 }
 
@@ -86,7 +89,7 @@ type handler func(c *app.Context) error
 // src/node/gov/handlers) and of the classic API. The dated ones have their own documents, and
 // are hidden from that of the front end.
 func New(cfg Config) *app.App {
-	g := &gov{engine: cfg.Engine, node: cfg.Node, log: cfg.Log, now: cfg.Now, onHardware: cfg.OnHardware, app: app.New("gov")}
+	g := &gov{engine: cfg.Engine, node: cfg.Node, log: cfg.Log, now: cfg.Now, onHardware: cfg.OnHardware, wrote: cfg.Wrote, app: app.New("gov")}
 	g.app.Describe("CCF Governance API",
 		"This API is used to submit and query proposals which affect CCF's public governance tables.", "4.9.0")
 

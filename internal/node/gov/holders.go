@@ -10,6 +10,7 @@ import (
 	"synod/internal/base/holders"
 	"synod/internal/crypto/identity"
 	"synod/internal/store/tables"
+	"synod/internal/store/userkeys"
 )
 
 // Holders lists who has access, so that members see removals, and what a recovery would undo of them.
@@ -26,8 +27,8 @@ func Holders(tx app.Tx, caller []byte) (*holders.List, error) {
 	if !list.Withheld {
 		list.Ledger = ledgerUsers(tx)
 	}
-	tx.ForEach(tables.UserCerts, func(id, _ []byte) bool {
-		list.Users = append(list.Users, string(id))
+	tx.ForEach(tables.UserCerts, func(id, row []byte) bool {
+		list.Users = append(list.Users, userkeys.Fingerprint(string(id), row))
 		return true
 	})
 	for key, row := range all {
@@ -55,7 +56,7 @@ func isMemberOrKeeper(tx app.Tx, der []byte) bool {
 	return found
 }
 
-// ledgerUsers reads the tables as the ledger application does: of a user's two rows, the later one holds.
+// ledgerUsers returns those who have a role in the ledger application.
 func ledgerUsers(tx app.Tx) map[string]holders.LedgerUser {
 	users := map[string]holders.LedgerUser{}
 	for _, table := range []string{holders.Granted, holders.Assigned} {
@@ -63,9 +64,8 @@ func ledgerUsers(tx app.Tx) map[string]holders.LedgerUser {
 			var user holders.LedgerUser
 			row, _ := tx.Get(holders.Granted, id)
 			_ = json.Unmarshal(row, &user) // the application refuses a user with an unreadable row
-			byMembers, _ := tx.VersionOfPreviousWrite(holders.Granted, id)
-			byAdministrator, _ := tx.VersionOfPreviousWrite(holders.Assigned, id)
-			if byAdministrator > byMembers {
+			later, _ := holders.LaterRow(tx, id)
+			if later == holders.Assigned {
 				user.Roles = nil
 				row, _ = tx.Get(holders.Assigned, id)
 				_ = json.Unmarshal(row, &user.Roles)

@@ -69,6 +69,10 @@ func (g *gov) resolve(c *app.Context, p *proposal, constitution script, fresh sy
 	}
 	checkHidden := guardHidden(c.Tx(), p.info.ProposerID, votes)
 	settleSuspensions := guardSuspensions(c.Tx(), p)
+	settleUsers, err := g.guardUsers(c.Tx(), p)
+	if err != nil {
+		return err
+	}
 	_, failure, err := g.call(c, run{
 		script: constitution, function: "apply", args: []any{string(p.body), p.id},
 		access: js.GovReadWrite, effects: g.effects(c.Context(), c.Tx()),
@@ -81,6 +85,10 @@ func (g *gov) resolve(c *app.Context, p *proposal, constitution script, fresh sy
 			return err
 		}
 		return errConstitution("Failed to apply(): "+failure.Reason, failure.Trace)
+	}
+	err = settleUsers()
+	if err != nil {
+		return err
 	}
 	if err := checkHidden(); err != nil {
 		return err

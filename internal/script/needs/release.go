@@ -32,3 +32,10 @@ func Known(version string) bool {
 	_, isRelease := releaseOf(version)
 	return IsCCF(version) || isRelease && strings.HasPrefix(version, "synod-")
 }
+
+// IsBefore reports whether a version, or the name of a release, is CCF's or older than a release of Synod.
+// isKnown is false if it has no number.
+func IsBefore(version string, major, minor, patch int) (isBefore, isKnown bool) {
+	r, isRelease := releaseOf(version)
+	return IsCCF(version) || isRelease && r.isBefore(release{major, minor, patch}), IsCCF(version) || isRelease
+}

@@ -60,7 +60,7 @@ func newReplay(ctx context.Context) (*replay, error) {
 		return nil, err
 	}
 	r.engine, r.node = engine, &node{}
-	a := gov.New(gov.Config{Engine: engine, Node: r.node, Log: slog.New(slog.DiscardHandler)})
+	a := gov.New(gov.Config{Engine: engine, Node: r.node, Log: slog.New(slog.DiscardHandler), Wrote: r.node.wrote})
 	for _, e := range a.Endpoints() {
 		if e.Method == "POST" {
 			r.endpoints[e.Path] = e
@@ -87,6 +87,7 @@ func (r *replay) add(e *ledger.Entry, roots roots) error {
 	ws := &kv.WriteSet{Maps: governed(maps)}
 	if len(ws.Maps) > 0 && !e.IsSignature() {
 		t := &transaction{replay: r, id: e.TxID, maps: maps, private: len(e.Cipher) > 0, roots: roots, before: r.store.Begin()}
+		r.node.writes = maps
 		t.judge()
 		t.before.Release()
 		if err := r.ctx.Err(); err != nil {
@@ -179,6 +180,11 @@ func (r *replay) forgetRoots() {
 type node struct {
 	root    [32]byte
 	effects func(app.Tx) *js.Effects
+	writes  []kv.MapWrites
+}
+
+func (n *node) wrote(table string) bool {
+	return slices.ContainsFunc(n.writes, func(m kv.MapWrites) bool { return m.Name == table })
 }
 
 var errNotHere = errors.New("not part of a replay")

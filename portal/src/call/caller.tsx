@@ -6,7 +6,7 @@ import * as api from '../api/portal'
 import * as db from '../crypto/db'
 import { hold, keyFile, makeMember, openKeyFile, type Held } from '../crypto/keys'
 import { readPEM } from '../crypto/textfile'
-import { propose } from '../intents'
+import { propose, type Action } from '../intents'
 import { useDerived } from '../ui/derived'
 import { Button, Dialog, Drop, Field, Notice, ProblemView, Segments, download, plain } from '../ui/ui'
 import { isLedger } from '../network/kind'
@@ -14,7 +14,10 @@ import { useMembers } from '../network/members'
 import { certificateTime } from '../signing/clock'
 import { SignDialog } from '../signing/dialog'
 import { toSign } from '../signing/message'
+import { checkNodesKeepIds } from '../network/user_keys'
 import { VoterButton } from '../network/voter'
+import { relayed } from '../trust/node'
+import { passId, usersWithKeyOf } from '../user_keys'
 
 export type Caller = ReturnType<typeof useCaller>
 
@@ -63,6 +66,16 @@ export function CallerChoice({ n, caller, required }: { n: api.Network; caller: 
   )
 }
 
+// actionsFor returns the proposal that adds a user. A renewed certificate gets the earlier one's ID and data.
+async function actionsFor(network: string, user: Held): Promise<Action[]> {
+  const old = user.renews && (await api.nodeOrNone<api.User>(network, `gov/service/users/${user.renews}`))
+  const [same] = old ? await usersWithKeyOf([old], user.certificate) : []
+  if (!user.renews || !same) return [{ name: 'set_user', args: { cert: user.certificate } }]
+  await checkNodesKeepIds(relayed(network))
+  // The managed service could name another user's ID. So nodes find the ID from the earlier certificate.
+  return passId(user.renews, user.certificate, api.dataOfUser(same))
+}
+
 function UserState({ n, user, forget }: { n: api.Network; user: Held; forget: () => void }) {
   const [, go] = useLocation()
   const [dialog, setDialog] = useState<'propose' | 'forget'>()
@@ -74,11 +87,11 @@ function UserState({ n, user, forget }: { n: api.Network; user: Held; forget: ()
     enabled: !isLedger(n), // which has users of its own
     refetchInterval: q => !q.state.data && 3000,
   })
-  const earlier = useDerived(async () => {
-    const old =
-      user.renews && !isLedger(n) && (await api.nodeOrNone<api.User>(n.name, `gov/service/users/${user.renews}`))
-    return old ? { user_data: api.dataOfUser(old) } : {}
-  }, [n.name, user.renews])
+  const isKnown = known.data !== false
+  const proposal = useDerived(
+    async () => (isKnown ? undefined : actionsFor(n.name, user)),
+    [n.name, user.memberId, isKnown],
+  )
   return (
     <>
       <div className="row small">
@@ -93,11 +106,11 @@ function UserState({ n, user, forget }: { n: api.Network; user: Held; forget: ()
         <Notice tone="info">
           <p>Members have not added {name} as a user yet.</p>
           <div className="row">
-            <VoterButton disabled={!earlier.value} onPress={() => setDialog('propose')}>
+            <VoterButton disabled={!proposal.value} onPress={() => setDialog('propose')}>
               Propose this user
             </VoterButton>
           </div>
-          {earlier.error !== undefined && <ProblemView error={earlier.error} />}
+          {proposal.error !== undefined && <ProblemView error={proposal.error} />}
         </Notice>
       )}
       <SignDialog
@@ -105,12 +118,7 @@ function UserState({ n, user, forget }: { n: api.Network; user: Held; forget: ()
         title={`Propose the user ${name}`}
         open={dialog === 'propose'}
         onClose={close}
-        make={() =>
-          toSign(
-            'proposal',
-            propose(n.status.appUri, [{ name: 'set_user', args: { cert: user.certificate, ...earlier.value } }]),
-          )
-        }
+        make={() => toSign('proposal', propose(n.status.appUri, proposal.value ?? []))}
         onDone={r => go(`/networks/${n.name}/proposals/${(r.body as api.Proposal).proposalId}`)}
       />
       <Dialog title={`Forget the key of ${name}`} open={dialog === 'forget'} onClose={close}>

@@ -13,7 +13,7 @@ import { FormDialog } from '../ui/form'
 import { Button, Name, Notice, dateTime, plain } from '../ui/ui'
 import { useCaller } from './caller'
 
-// renewed keeps the key, so its file stays useful. The ID is the certificate's digest, and so changes.
+// renewed keeps the key, so its file stays useful.
 async function renewed(old: Held): Promise<Held> {
   const certificate = parsePEMCertificate(old.certificate)
   const pair = { privateKey: privateKeys(old).signer, publicKey: await publicKeyOf(certificate) }
@@ -66,14 +66,13 @@ export function Renewals({ n }: { n: Network }) {
           onClose={() => setRenewing(undefined)}
         >
           <p className="prose">
-            This browser makes a certificate for another year, with the same key. It has a new user ID, so the next page
-            offers to propose {ledger ? 'its role' : 'it with the same user data'}. Until that is accepted, choose the
-            old certificate under <i>Call as</i>.
+            This browser makes a certificate for another year, with the same key. The next page offers to propose{' '}
+            {ledger ? 'its role' : 'it'}. Until that is accepted, choose the old certificate under <i>Call as</i>.
           </p>
           <p className="prose muted">
             {ledger
               ? 'A membership stays as it is.'
-              : 'What the application has stored under the old user ID does not move.'}
+              : 'The user keeps its ID, and all that the application has stored.'}
           </p>
         </FormDialog>
       )}

@@ -105,7 +105,7 @@ export interface Held extends Partial<PrivateKeys> {
   exported: boolean
   madeAt: number
   usedAt?: number
-  renews?: string // of a user: the ID of its earlier certificate
+  renews?: string // of a user: the fingerprint of its earlier certificate
 }
 
 export const canDecrypt = (key: Held): boolean => !!(key.decrypter ?? key.lock?.passphrase.decryption)

@@ -8,12 +8,10 @@ vi.mock('@tanstack/react-query', async real => ({ ...(await real()), useQuery })
 vi.mock('../trust/check_code', () => ({ CodeToHear: () => null }))
 vi.mock('./rights', () => ({ useRefused: () => ({}) }))
 
-test.each([
-  [true, 'The old key is also a user, and stays one.'],
-  [false, 'such as a ledger’s administrator, it stays one.'],
-])('voters read how to end the old key as a user (found as one: %s)', (isUser, text) => {
-  useQuery.mockReturnValue({ data: { found: { name: 'bob', keys: {} }, isUser } })
+test.each([true, false])('voters read what the new key gets as a user (doubtful: %s)', isDoubtful => {
+  const user = { takes: 'ab', removes: ['ab'], roles: ['Administrator'] }
+  useQuery.mockReturnValue({ data: { found: { name: 'bob', keys: {}, user }, isDoubtful } })
   const shown = renderToStaticMarkup(createElement(ReplacementNotice, { network: 'bank', actions: [] }))
-  expect(shown).toContain(text)
-  expect(shown).toContain('add the new key, and remove the old one')
+  expect(shown).toMatch(/takes its place as a user.*Administrator/)
+  expect(shown.includes('a user with another key')).toBe(isDoubtful)
 })

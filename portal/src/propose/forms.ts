@@ -212,7 +212,7 @@ export const forms = {
     }),
   },
   set_member_data: dataChange('member', 'Member', memberData),
-  remove_member: removal('Members and users', 'members', 'Member', 'member_id', 'The member can no longer vote.'),
+  remove_member: removal('Members and users', 'members', 'Member', 'member_id', 'The member’s key loses all access.'),
   set_user: {
     group: 'Members and users',
     title: 'Add a user',

@@ -30,6 +30,7 @@ import { Crumb, type PageProps } from '../../network/page'
 import { SignDialog } from '../../signing/dialog'
 import { toSign } from '../../signing/message'
 import { VoterButton } from '../../network/voter'
+import { removeUser, usersWithKeyOf } from '../../user_keys'
 
 interface JWK {
   issuers?: Record<string, { autoRefresh: boolean; caCertBundleName?: string }>
@@ -72,9 +73,14 @@ export function Access({ n, ledgerUsers }: PageProps & { ledgerUsers: ReactNode 
     queryFn: async () => (await api.node<JWK>(n.name, 'gov/service/jwk')).body,
   })
   const [adding, setAdding] = useState(false)
-  const [action, setAction] = useState<Action>()
+  const [actions, setActions] = useState<Action[]>()
   const [token, setToken] = useState('')
   const ledger = isLedger(n)
+  // A removal ends the key, under each of its certificates.
+  const remove = async (user: api.User) => {
+    const others = (await usersWithKeyOf(users.data ?? [], user.certificate)).filter(u => u.userId !== user.userId)
+    setActions([user, ...others].map(u => removeUser(u.userId)))
+  }
   const form = (action: string) => go(`/networks/${n.name}/proposals/new?action=${action}`)
   return (
     <>
@@ -148,10 +154,7 @@ export function Access({ n, ledgerUsers }: PageProps & { ledgerUsers: ReactNode 
                   name: 'Actions',
                   width: 180,
                   cell: u => (
-                    <VoterButton
-                      kind="quiet"
-                      onPress={() => setAction({ name: 'remove_user', args: { user_id: u.userId } })}
-                    >
+                    <VoterButton kind="quiet" onPress={() => void remove(u)}>
                       Propose removal
                     </VoterButton>
                   ),
@@ -187,7 +190,7 @@ export function Access({ n, ledgerUsers }: PageProps & { ledgerUsers: ReactNode 
                   </div>
                   <VoterButton
                     kind="quiet"
-                    onPress={() => setAction({ name: 'remove_jwt_issuer', args: { issuer: name } })}
+                    onPress={() => setActions([{ name: 'remove_jwt_issuer', args: { issuer: name } }])}
                   >
                     Propose removal
                   </VoterButton>
@@ -233,13 +236,13 @@ export function Access({ n, ledgerUsers }: PageProps & { ledgerUsers: ReactNode 
           </details>
         </ActionDialog>
       )}
-      {action && (
+      {actions && (
         <SignDialog
           network={n.name}
           title="Propose"
           open
-          onClose={() => setAction(undefined)}
-          make={() => toSign('proposal', propose(n.status.appUri, [action]))}
+          onClose={() => setActions(undefined)}
+          make={() => toSign('proposal', propose(n.status.appUri, actions))}
           onDone={r => go(`/networks/${n.name}/proposals/${(r.body as api.Proposal).proposalId}`)}
           names={Object.fromEntries(users.data?.map(u => [u.userId, userName(u)]) ?? [])}
         />

@@ -5,7 +5,9 @@ import { acceptedAt, type Accepted, type Invitation } from '../../api/people'
 import type * as api from '../../api/portal'
 import * as db from '../../crypto/db'
 import { propose } from '../../intents'
+import { isLedger } from '../../network/kind'
 import { readService } from '../../network/replacement'
+import { placeAsUser, readerAsMember } from '../../network/user_keys'
 import { isVoter } from '../../operator'
 import { faultOfKeys, recognise, replaceKeys, replacementTitle } from '../../replacement'
 import { readKeys } from '../../review'
@@ -17,7 +19,7 @@ import { Button, Check, Dialog, Loading, Notice, ProblemView } from '../../ui/ui
 const CORRECTING_VOTERS = 3 // so many still have a majority if one key is useless
 
 // prepare takes nothing from the invitation but the keys, which the check code covers.
-async function prepare(network: string, oldId: string, i: Invitation) {
+async function prepare(network: string, oldId: string, i: Invitation, ledger: boolean) {
   const service = await readService(network, true)
   const old = service.members.find(m => m.memberId === oldId)
   if (!old) throw new Error('The old key is no longer a member. Withdraw this invitation.')
@@ -26,7 +28,9 @@ async function prepare(network: string, oldId: string, i: Invitation) {
   const keys = await keysOf(i)
   const fault = await faultOfKeys(old, keys, service)
   if (fault) throw new Error(`${fault} Withdraw this invitation, and send a new link.`)
-  const actions = replaceKeys(old, keys)
+  const readLedger = ledger ? readerAsMember(network, service.members) : undefined
+  const place = await placeAsUser(service.read, old, keys.certificate, readLedger)
+  const actions = [...replaceKeys(old, keys), ...place.actions]
   const found = await recognise(actions, service)
   if (!found) throw new Error('A replacement cannot keep the name and data of this member. Add and remove it instead.')
   const tried = service.enforced ? undefined : await previewDraft(network, actions)
@@ -35,7 +39,8 @@ async function prepare(network: string, oldId: string, i: Invitation) {
   // The server could offer another key that this browser still has, such as a stolen one that was replaced earlier.
   const accepted = await db.draft<Accepted>(acceptedAt(network))
   const here = accepted?.replaces === oldId && (await db.keys()).find(k => k.memberId === accepted.memberId)
-  return { service, actions, found, isHere: !!here && (await keysOf(here)).checkCode === keys.checkCode }
+  const isHere = !!here && (await keysOf(here)).checkCode === keys.checkCode
+  return { service, actions, found, isHere, lacking: place.lacking }
 }
 
 interface Props {
@@ -53,7 +58,8 @@ export function ProposeReplacement({ n, oldId, invitation, onClose, onDone }: Pr
   // The first keys stay. Else the server could exchange them between the comparison and the signature.
   const [first] = useState(invitation)
   const [tries, setTries] = useState(0)
-  const { value, error } = useDerived(() => prepare(n.name, oldId, first), [n.name, oldId, first, tries])
+  const ledger = isLedger(n)
+  const { value, error } = useDerived(() => prepare(n.name, oldId, first, ledger), [n.name, oldId, first, tries])
   if (!value)
     return (
       <Dialog title="Replace a key" open onClose={onClose}>
@@ -63,7 +69,7 @@ export function ProposeReplacement({ n, oldId, invitation, onClose, onDone }: Pr
         </div>
       </Dialog>
     )
-  const { service, actions, found, isHere } = value
+  const { service, actions, found, isHere, lacking } = value
   return (
     <SignDialog
       network={n.name}
@@ -91,6 +97,9 @@ export function ProposeReplacement({ n, oldId, invitation, onClose, onDone }: Pr
           Every vote needs this member. If nobody holds the new key, no proposal can ever pass again. Have them sign in
           with it first.
         </Notice>
+      )}
+      {lacking.length > 0 && (
+        <Notice tone="info">The new key does not take the old key’s whole place as a user. {lacking.join(' ')}</Notice>
       )}
       {!service.enforced && (
         <Notice tone="attention">
