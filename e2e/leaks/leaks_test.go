@@ -126,7 +126,7 @@ func (s *service) admitPeople() {
 	for _, name := range []string{"owner", "other", "stranger"} {
 		s.synod("user keygen --curve secp256r1 --name " + name)
 	}
-	s.synod("member keygen --curve secp256r1 --name leaver")
+	s.synod("member keygen --enc-key=false --curve secp256r1 --name leaver")
 	if s.ledger == "" {
 		s.synod("user add owner_cert.pem", s.voters...)
 	} else {

@@ -97,7 +97,7 @@ func (s *service) tryServer(nodeRoutes []route) {
 	subscription := "00000000-0000-0000-0000-000000000001"
 	s.values["subscription"], s.values["group"], s.values["name"], s.values["namespace"] = subscription, "default", "bank", model.ProviderName
 	s.values["file"], s.values["address"] = s.values["chunk_name"], s.url
-	s.synod("member keygen --curve secp256r1 --name invitee")
+	s.synod("member keygen --enc-key=false --curve secp256r1 --name invitee")
 	leaver, invitee := s.server.leaver, s.invite("invitee", "an invitee whom no vote has admitted")
 	script := s.withRole("a member's script", "member", "/")
 	reader, operator := s.withRole("a reader", "reader", "/"), s.withRole("an operator", "operator", "/")
