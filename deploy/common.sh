@@ -36,7 +36,7 @@ if [ -z "${PARTIES:-}" ]; then
   [ -n "${MEMBERS:-}" ] || fail "neither PARTIES nor MEMBERS is set: see deploy/README.md"
   need CONSTITUTION --
   members=("$MEMBERS"/*_enc_pubk.pem)
-  [ -f "${members[0]}" ] || fail "$MEMBERS has no member: make each with synod member keygen --enc-key"
+  [ -f "${members[0]}" ] || fail "$MEMBERS has no member: make each with synod member keygen"
 fi
 scripts=(actions.js validate.js resolve.js apply.js)
 work=$PWD/$NAME

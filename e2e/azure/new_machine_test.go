@@ -68,7 +68,7 @@ func TestNewMachineRestoresWhatMembersCanOpen(t *testing.T) {
 	dir, store := t.TempDir(), fmt.Sprintf(`"backup":{"stores":{"offsite":%q}}`, "file://"+t.TempDir())
 	s := newShell(t, dir, "first", store)
 	s.synod("network up bank", "")
-	s.synod("network create keyless --node-count 1 --members {certificate:bank/member0_cert.pem}", "")
+	s.synod("network create keyless --node-count 1 --members {certificate:bank/member0_cert.pem} --allow-operator-share", "")
 	bank, keyless := s.backUp("bank --to store:offsite"), s.backUp("keyless --to store:offsite")
 
 	s = newShell(t, t.TempDir(), "second", store)

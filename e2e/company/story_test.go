@@ -70,7 +70,7 @@ func browse(account string, args ...string) string {
 
 // prepareBank makes a founder's keys, and returns the command that creates the network.
 func (s *story) prepareBank(founder *machine) string {
-	founder.run(managedService.shows(s.t, "synod member keygen --name member0 --enc-key", "member0", founder.Netns))
+	founder.run(managedService.shows(s.t, "synod member keygen --name member0", "member0", founder.Netns))
 	return managedService.shows(s.t, "synod network create bank "+
 		"--members '{certificate:member0_cert.pem,identifier:member0,encryption-key:member0_enc_pubk.pem}' "+
 		"--node-count 3", "member0", founder.Netns, "--node-count 3", "--node-count 3 --after-reboot keepers")
@@ -106,7 +106,7 @@ func (s *story) carolJoins() {
 	const checkCode = `check code +([^,\n]+)`
 	link := find(s.t, s.alice.run(vote.shows(s.t, "synod network invite bank Carol")), portal+`/portal/invite#\w+`)
 	s.carol.profile += "export SYNOD_KEY_PASSPHRASE=only-for-tests\n"
-	s.carol.run(vote.shows(s.t, "synod member keygen --name carol --enc-key --encrypt"))
+	s.carol.run(vote.shows(s.t, "synod member keygen --name carol --encrypt"))
 	accepted := s.carol.run(vote.shows(s.t, "synod network join 'LINK' --as carol --server-ca ca.pem", "LINK", link, "ca.pem", "company-ca.pem"))
 
 	s.carol.send(s.alice, "carol_cert.pem", "carol_enc_pubk.pem")

@@ -140,7 +140,7 @@ async function fourEyes() {
   const bob = (...args) => run('synod', ...args, '--as', 'bob', '--url', at, '--service-cert', 'service_cert.pem')
   const waiting = link('See the votes').and(page.locator('.button')) // the to-do list has such a link too
   const bobAccepts = async () => bob('proposal', 'vote', (await waiting.getAttribute('href')).split('/').pop())
-  run('synod', 'member', 'keygen', '--name', 'bob')
+  run('synod', 'member', 'keygen', '--name', 'bob', '--enc-key=false')
   await page.goto(`${overview}/proposals/new?action=set_member`)
   await page.getByRole('group', { name: 'Add a member' }).locator('input[type=file]').first().setInputFiles(join(dir, 'bob_cert.pem'))
   await page.getByLabel('Member name').fill('bob')

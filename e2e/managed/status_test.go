@@ -152,8 +152,8 @@ func TestStatusIsUnknownUntilObserved(t *testing.T) {
 	s.health(1, `LogsExported +False`)
 
 	// A member without an encryption key leaves the recovery to the operator.
-	s.prints(0, "", "member", "keygen", "--name", "keyless")
-	s.prints(0, "", "network", "create", "other", "--kind", "ledger", "--node-count", "1", "--members", "{certificate:keyless_cert.pem}")
+	s.prints(0, "", "member", "keygen", "--name", "keyless", "--enc-key=false")
+	s.prints(0, "", "network", "create", "other", "--kind", "ledger", "--node-count", "1", "--members", "{certificate:keyless_cert.pem}", "--allow-operator-share")
 	s.prints(1, `MembersInControl +False .*OperatorRecovers`, "network", "health", "other")
 }
 

@@ -55,7 +55,7 @@ func TestBrowserVerifiesEvidence(t *testing.T) {
 	binary := harness.Bin("synod")
 	dir := t.TempDir()
 	harness.In(".").Run(t, binary, "member", "keygen", "--name", "alice", "--dir", dir)
-	harness.In(".").Run(t, binary, "network", "create", "bank", "--node-count", "1", "--app-type", "sample", "--data", server.Data,
+	harness.In(".").Run(t, binary, "network", "create", "bank", "--node-count", "1", "--app-type", "sample", "--data", server.Data, "--allow-operator-share",
 		"--members", "{certificate:"+filepath.Join(dir, "alice_cert.pem")+",identifier:alice}")
 	scripts.Browse(t, "evidence.mjs", server.Portal, binary, dir)
 }

@@ -1,4 +1,5 @@
-// A network has the constitution of 0.3.0, under which no proposal is ever rejected. owners.mjs has the arguments.
+// A network has the constitution of 0.3.0, under which no proposal is ever rejected, and its operator holds the only share.
+// owners.mjs has the arguments.
 import assert from 'node:assert/strict'
 import { join } from 'node:path'
 import { manage, owner, reach, story, synod } from './owners.mjs'
@@ -9,7 +10,7 @@ const names = ['alice', 'bob', 'carol']
 function found() {
   for (const name of names) synod('member', 'keygen', '--name', name)
   const founders = names.flatMap(n => ['--members', `{certificate:${n}_cert.pem,identifier:${n}}`])
-  manage('network', 'create', 'bank', '--node-count', '1', '--app-type', 'customImage', ...founders)
+  manage('network', 'create', 'bank', '--node-count', '1', '--app-type', 'customImage', '--allow-operator-share', ...founders)
   const at = reach('service_cert.pem')
   const member = (...args) => synod(...args, ...at)
   member('member', 'activate', ...names.flatMap(n => ['--as', n]))
@@ -38,6 +39,25 @@ async function acceptOffer(alice, member) {
   assert.match(member('constitution', 'upgrade', '--as', 'bob'), new RegExp(`upgraded by proposal ${id}`))
 }
 
+// takeShares: Alice proposes her own share, and then the end of the operator's. Bob uses the command line.
+async function takeShares(alice, member) {
+  const pass = async title => {
+    await alice.go('Overview')
+    await alice.link('Take over the shares').click()
+    await alice.button(title).click()
+    await alice.sign('Propose and accept')
+    member('proposal', 'vote', member('status', '--quiet', '--as', 'bob').trim(), '--as', 'bob')
+  }
+  await pass(/^Propose a share for alice/)
+  member('member', 'activate', '--as', 'alice')
+  member('member', 'take-shares', '--as', 'bob', '--as', 'carol')
+  member('member', 'activate', '--as', 'bob')
+  await pass('Propose to take the operator’s share')
+  const holders = JSON.parse(member('member', 'list', '-o', 'json')).filter(m => m.publicEncryptionKey)
+  assert.deepEqual(holders.map(m => m.memberData.identifier).sort(), ['alice', 'bob'])
+  assert.match(member('status', '--as', 'bob'), /recovery shares \(2 of 2 needed\)/)
+}
+
 await story(async () => {
   const member = found()
   const [id] = /[0-9a-f]{64}/.exec(member('proposal', 'create', '--action', 'remove_js_app', '--vote', '--as', 'bob'))
@@ -45,7 +65,7 @@ await story(async () => {
   const alice = await owner('alice')
   await alice.link('bank').first().click()
   await alice.go('Members')
-  await alice.importKey(['alice_cert.pem', 'alice_privk.pem'])
+  await alice.importKey(['alice_cert.pem', 'alice_privk.pem', 'alice_enc_privk.pem', 'alice_enc_pubk.pem'])
   await alice.go('Overview')
   await alice.sees('Against: alice, carol. Cannot pass with the present members.')
   await alice.link('See the votes').click()
@@ -60,4 +80,5 @@ await story(async () => {
   // The page shows its last list until it has the new one, and that list can have both proposals.
   for (const gone of ['See the votes', 'See the new rules'])
     await alice.link(gone).first().waitFor({ state: 'detached' })
+  await takeShares(alice, member)
 })

@@ -12,6 +12,18 @@ const { page, dialog, button } = me
 const trap = /One lost key can end this network.*Add a third member/
 const received = async pattern => (await fetch(`${webhook}?${new URLSearchParams({ pattern })}`, { signal: AbortSignal.timeout(180000) })).text()
 
+async function operatorsShareNeedsAChoice() {
+  synod('member', 'keygen', '--name', 'keyless', '--enc-key=false')
+  await button('Enter a certificate').click()
+  await dialog.getByLabel('Certificate', { exact: true }).fill(file('keyless_cert.pem'))
+  await button('Add member', dialog).click()
+  await me.sees('Add a member with an encryption key')
+  assert.ok(await button('Create network').isDisabled())
+  await page.getByLabel('Give the operator the only share').check()
+  assert.ok(await button('Create network').isEnabled())
+  await button('Remove keyless').click()
+}
+
 async function found() {
   await me.link('Create network').first().click()
   await page.getByText('Waiting for the managed service').waitFor({ state: 'detached' })
@@ -21,6 +33,7 @@ async function found() {
   await me.sees('The host can bring back an older copy of the disks')
   await page.getByLabel('Name', { exact: true }).fill('bank')
   await page.getByRole('radiogroup', { name: 'Nodes' }).getByText('1', { exact: true }).click()
+  await operatorsShareNeedsAChoice()
   await page.getByLabel('Your name').fill('alice')
   await choosePassphrase(page)
   await button('Create another key').click()

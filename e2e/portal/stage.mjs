@@ -34,7 +34,7 @@ const synod = async (...args) => (await promisify(execFile)(binary, args, { cwd:
 const who = ['alice', 'bob', 'carol']
 const as = (...names) => names.flatMap(n => ['--as', n])
 
-await Promise.all([...who, 'teller'].map(n => synod('member', 'keygen', '--name', n, ...(n === 'teller' ? [] : ['--enc-key']))))
+await Promise.all([...who, 'teller'].map(n => synod('member', 'keygen', '--name', n, ...(n === 'teller' ? ['--enc-key=false'] : []))))
 const data = info.data ?? info.Data
 const members = who.flatMap(n => ['--members', `{certificate:${n}_cert.pem,encryptionkey:${n}_enc_pubk.pem,identifier:${n}}`])
 await synod('network', 'create', 'bank', '--node-count', '3', '--app-type', 'customImage', '--data', data, ...members)
@@ -110,7 +110,7 @@ setInterval(() => {
   if (calls % 25 === 0) void call('POST', '/transfers', { from: id, to: 'acc-1', amount: 5000 })
 }, Number(process.env.EVERY ?? 250))
 
-await synod('network', 'create', 'treasury', '--node-count', '1', '--app-type', 'sample', '--data', data, '--members', '{certificate:alice_cert.pem,identifier:alice}')
+await synod('network', 'create', 'treasury', '--node-count', '1', '--app-type', 'sample', '--data', data, '--members', '{certificate:alice_cert.pem,identifier:alice}', '--allow-operator-share')
 await synod('backup', 'create', 'bank', '--data', data).catch(e => said(`no backup: ${e.stderr}`))
 writeFileSync(join(dir, 'stage.json'), JSON.stringify({ portal: info.portal ?? info.Portal, data, url, binary }))
 said(`ready: ${info.portal ?? info.Portal}`)

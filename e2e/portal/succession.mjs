@@ -15,9 +15,9 @@ function propose(at, action, ...args) {
 
 // found: nobody has an encryption key, so the operator holds the only share. Alice gets the command line's charter.
 async function found(alice) {
-  for (const name of ['alice', 'bob', 'carol']) synod('member', 'keygen', '--name', name)
+  for (const name of ['alice', 'bob', 'carol']) synod('member', 'keygen', '--name', name, '--enc-key=false')
   const founders = ['alice', 'bob'].flatMap(n => ['--members', `{certificate:${n}_cert.pem,identifier:${n}}`])
-  manage('network', 'create', 'bank', '--node-count', '1', '--app-type', 'sample', '--charter-out', 'charter.json', ...founders)
+  manage('network', 'create', 'bank', '--node-count', '1', '--app-type', 'sample', '--charter-out', 'charter.json', '--allow-operator-share', ...founders)
   const at = reach('old_cert.pem')
   synod('member', 'activate', '--as', 'bob', ...at)
   await alice.visit('/members')

@@ -96,7 +96,7 @@ func TestKeepersFollowEachActionOfAMajority(t *testing.T) {
 	wantText(t, s.decide(s.propose(`set_recovery_threshold {"recovery_threshold": 1}`, `set_bound_shares {"bound": false}`)), "threshold was lowered from 2 to 1")
 	s.decide(s.propose(`set_recovery_threshold {"recovery_threshold": 2}`, `set_bound_shares {"bound": true}`))
 
-	s.run(0, "member keygen --curve secp256r1 --name n", "")
+	s.run(0, "member keygen --enc-key=false --curve secp256r1 --name n", "")
 	s.decide(s.propose(`set_member {"cert": ` + quoted("n_cert.pem") + `, "member_data": {"name": "n"}, "encryption_pub_key": ` + quoted("m0_enc_pubk.pem") + `, "recovery_role": "NonParticipant"}`))
 	n := string(testkit.Must(new(pemfile.Keyring).Signer("n")).ID())
 	s.decide(s.propose(fmt.Sprintf(`set_member_data {"member_id": %q, "member_data": {"is_operator": true}}`, n)))

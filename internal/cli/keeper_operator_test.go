@@ -12,7 +12,7 @@ func TestMembersLearnANewOperatorAfterTheirKeepersRecovery(t *testing.T) {
 	s.reboot("A", "B", 'a')
 	s.until("^ready", "k0", "k1", "k2")
 	delete(s.env, "SYNOD_SERVICE_CERT")
-	s.run(0, "member keygen --curve secp256r1 --name host", "")
+	s.run(0, "member keygen --enc-key=false --curve secp256r1 --name host", "")
 	s.env["XDG_STATE_HOME"] = "others"
 	s.run(0, `member add host_cert.pem --data {"is_operator":true} --as m0 --as m1 --policy A.json`, "")
 	s.run(0, "member activate --as host --policy A.json", "")

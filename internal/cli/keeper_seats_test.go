@@ -34,7 +34,7 @@ func newSeatedService(t *testing.T, platform string) *seatedService {
 	s.stops["A"] = s.stop
 	var actions []client.Action
 	for _, seat := range []string{"a", "b", "c"} {
-		s.run(0, "member keygen --curve secp256r1 --name h"+seat, "")
+		s.run(0, "member keygen --enc-key=false --curve secp256r1 --name h"+seat, "")
 		cert := string(testkit.Must(os.ReadFile("h" + seat + "_cert.pem")))
 		actions = append(actions, client.Action{Name: "set_member", Args: map[string]any{"cert": cert, "member_data": seats.HostData(seat)}}, s.setSeat(seat, ""))
 	}

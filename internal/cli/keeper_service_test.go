@@ -59,7 +59,7 @@ func openKeptService(t *testing.T, platform, constitution string, changes ...fun
 	}
 	s := &keptService{lineage: lineage{consortium: c}, platform: platform}
 	for i, pair := range keptEncryptionKeys() {
-		s.run(0, fmt.Sprintf("member keygen --curve secp256r1 --name m%d", i), "")
+		s.run(0, fmt.Sprintf("member keygen --enc-key=false --curve secp256r1 --name m%d", i), "")
 		s.must(os.WriteFile(fmt.Sprintf("m%d_enc_privk.pem", i), []byte(pair[0]), 0o600))
 		s.must(os.WriteFile(fmt.Sprintf("m%d_enc_pubk.pem", i), []byte(pair[1]), 0o600))
 	}

@@ -8,7 +8,7 @@ import (
 // No proposal writes the threshold that an activation raises. A keeper must still learn it, or it would miss its fall.
 func TestKeeperFollowsTheRiseOfTheThreshold(t *testing.T) {
 	s := newKeptService(t, "snp", "")
-	s.run(0, "member keygen --curve secp256r1 --name n", "")
+	s.run(0, "member keygen --enc-key=false --curve secp256r1 --name n", "")
 	s.decide(s.propose(`set_member {"cert": ` + quoted("n_cert.pem") + `, "encryption_pub_key": ` + quoted("m0_enc_pubk.pem") + `}`))
 	s.run(0, "member activate --as n", "")
 	out := s.round("k2")

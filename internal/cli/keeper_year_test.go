@@ -59,7 +59,7 @@ func foundHardwareYear(t *testing.T, seed uint64) *hardwareYear {
 	for i, pair := range keptEncryptionKeys() {
 		m := fmt.Sprint("m", i)
 		y.must(os.Mkdir(m, 0o700))
-		y.run(0, "member keygen --curve secp256r1 --name key --dir "+m, "")
+		y.run(0, "member keygen --enc-key=false --curve secp256r1 --name key --dir "+m, "")
 		y.must(os.WriteFile(m+"/key_enc_privk.pem", []byte(pair[0]), 0o600))
 		y.must(os.WriteFile(m+"/key_enc_pubk.pem", []byte(pair[1]), 0o600))
 		y.members = append(y.members, m)

@@ -215,7 +215,7 @@ func TestMemberReadsWhatItHasMissed(t *testing.T) {
 	s := newApart(t)
 	s.allLook()
 	s.run(0, "user keygen --curve secp256r1 --name u", "")
-	s.run(0, "member keygen --curve secp256r1 --name m3", "")
+	s.run(0, "member keygen --enc-key=false --curve secp256r1 --name m3", "")
 	for _, action := range []string{
 		"set_user --arg cert=@u_cert.pem", "set_user_data --arg user_id=" + s.idOf("u") + ` --arg user_data={"role":"clerk"}`,
 		"set_bound_shares --arg bound=true", "set_member --arg cert=@m3_cert.pem", "trigger_ledger_rekey",

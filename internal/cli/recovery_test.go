@@ -114,10 +114,10 @@ func (c *consortium) node(dir, command string, machine tee.Machine) (stop func()
 	return stop
 }
 
-// newShareHolder writes the files of member keygen --enc-key, but with a prepared encryption key.
+// newShareHolder writes the files of member keygen, but with a prepared encryption key.
 func (c *consortium) newShareHolder(name string) {
 	c.t.Helper()
-	c.run(0, "member keygen --curve secp256r1 --name "+name, "")
+	c.run(0, "member keygen --enc-key=false --curve secp256r1 --name "+name, "")
 	private, public, err := preparedkeys.Of(c.t).NextPEM()
 	c.must(err)
 	c.must(os.WriteFile(name+"_enc_privk.pem", []byte(private), 0o600))

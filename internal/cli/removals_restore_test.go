@@ -32,7 +32,7 @@ func newLedgerWithUsers(t *testing.T, platform string) apart {
 	}
 	s := apart{openKeptService(t, platform, constitutions.Default()+constitutions.LedgerActions(), withLedger)}
 	for _, name := range []string{"gone", "stays", "reader", "writer"} {
-		s.run(0, "member keygen --curve secp256r1 --name "+name, "")
+		s.run(0, "member keygen --enc-key=false --curve secp256r1 --name "+name, "")
 	}
 	s.pass("set_user --arg cert=@gone_cert.pem")
 	s.pass("set_user --arg cert=@stays_cert.pem")
@@ -205,7 +205,7 @@ func TestSingleStepSuspendsRemovedUsers(t *testing.T) {
 // A host with a former node's keys could show the user as admitted again, and then offer a ledger with just these tables.
 func TestKeeperCallsItsMemberForARemovedUser(t *testing.T) {
 	s := newKeptService(t, "virtual", "")
-	s.run(0, "member keygen --curve secp256r1 --name user", "")
+	s.run(0, "member keygen --enc-key=false --curve secp256r1 --name user", "")
 	for _, action := range []string{"set_user --arg cert=@user_cert.pem", "remove_user --arg user_id=" + idOfKey("user")} {
 		s.pass(action)
 		s.until("^ready", "k0", "k1", "k2")

@@ -47,7 +47,7 @@ func newLineageKeys(t *testing.T) *lineage {
 	l := &lineage{consortium: &consortium{t: t, env: map[string]string{"XDG_STATE_HOME": "state"}}}
 	l.newShareHolder("m0")
 	for _, name := range []string{"m1", "m2", "n0", "n1", "n2"} {
-		l.run(0, "member keygen --curve secp256r1 --name "+name, "")
+		l.run(0, "member keygen --enc-key=false --curve secp256r1 --name "+name, "")
 	}
 	l.must(os.WriteFile("constitution.js", []byte(constitutions.Default()), 0o600))
 	return l

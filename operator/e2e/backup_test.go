@@ -185,7 +185,7 @@ func (s fixture) restore(name string, from *v1alpha1.RestoreSource) {
 	s.t.Helper()
 	s.apply(&v1alpha1.Network{
 		TypeMeta:   metav1.TypeMeta{APIVersion: v1alpha1.GroupVersion.String(), Kind: "Network"},
-		ObjectMeta: metav1.ObjectMeta{Name: name, Namespace: s.namespace}, Spec: v1alpha1.NetworkSpec{Nodes: 1, RestoreFrom: from},
+		ObjectMeta: metav1.ObjectMeta{Name: name, Namespace: s.namespace}, Spec: v1alpha1.NetworkSpec{Nodes: 1, RestoreFrom: from, AllowOperatorShare: from == nil},
 	})
 }
 

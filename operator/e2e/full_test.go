@@ -63,7 +63,7 @@ volumeBindingMode: WaitForFirstConsumer
 	}
 	s.apply(&v1alpha1.Network{
 		TypeMeta: metav1.TypeMeta{APIVersion: v1alpha1.GroupVersion.String(), Kind: "Network"}, ObjectMeta: metav1.ObjectMeta{Name: "bank", Namespace: s.namespace},
-		Spec: v1alpha1.NetworkSpec{Nodes: 1, Storage: v1alpha1.StorageSpec{Size: ptr.To(resource.MustParse("64Mi")), StorageClass: ptr.To("fixed")}},
+		Spec: v1alpha1.NetworkSpec{Nodes: 1, AllowOperatorShare: true, Storage: v1alpha1.StorageSpec{Size: ptr.To(resource.MustParse("64Mi")), StorageClass: ptr.To("fixed")}},
 	})
 	s.whole("bank")
 	s.fill("bank-0")

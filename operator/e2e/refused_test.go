@@ -61,6 +61,7 @@ func TestMistakesAreExplained(t *testing.T) {
 	}
 	for _, one := range mistakes {
 		one.spec.Nodes = 1
+		one.spec.AllowOperatorShare = true
 		if err := s.try(one.name, one.spec); err != nil {
 			t.Fatal(err)
 		}

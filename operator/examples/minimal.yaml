@@ -1,8 +1,16 @@
-# Three nodes, in all zones of the cluster. The operator alone governs the network and can recover
-# it: good for trials. See with-members.yaml for data that matters.
+# Three nodes, in all zones of the cluster, and one member. with-members.yaml adds keepers and backups.
 apiVersion: managed.synod/v1alpha1
 kind: Network
 metadata:
   name: bank
 spec:
   nodes: 3
+  members: # paste the public files of each member: synod member keygen --name member0
+    - certificate: |
+        -----BEGIN CERTIFICATE-----
+        CONTENT OF member0_cert.pem
+        -----END CERTIFICATE-----
+      encryptionKey: |
+        -----BEGIN PUBLIC KEY-----
+        CONTENT OF member0_enc_pubk.pem
+        -----END PUBLIC KEY-----

@@ -1,5 +1,5 @@
 # A network that its members govern, with backups and rules for its machines. Replace what is in
-# capitals, and paste the public files of each member: synod member keygen --name member0 --enc-key
+# capitals, and paste the public files of each member: synod member keygen --name member0
 apiVersion: managed.synod/v1alpha1
 kind: Network
 metadata:

@@ -55,6 +55,7 @@ export const samples: { [K in keyof Shown]: Parameters<Shown[K]>[] } = {
   comment: [[url, id]],
   withdraw: [[url, id]],
   activate: [[url]],
+  takeShares: [[url]],
   addTokenIssuer: [[url]],
   makeUser: [[]],
   renewUser: [[url]],

@@ -89,6 +89,7 @@ export const replaceKey = (url: string | undefined, id: string) =>
 export const withdraw = (url: string | undefined, id: string) =>
   command(`synod proposal withdraw ${quote(id)} ${signed(url)}`)
 export const activate = (url?: string) => command(`synod member activate ${signed(url)}`)
+export const takeShares = (url?: string) => command(`synod member take-shares ${signed(url)}`)
 export const addTokenIssuer = (url?: string) =>
   command(`synod jwt add https://login.example.com --jwks keys.json ${signed(url)}`)
 export const makeUser = () => command('synod user keygen --name user0')

@@ -35,6 +35,7 @@ export interface NewNetwork extends NetworkRef {
   members: { name: string; certificate: string; encryptionKey?: string; madeHere?: boolean }[]
   policy?: { name: string; content: string } // a file in base64, whose code goes into the charter
   afterReboot?: AfterReboot
+  allowOperatorShare?: boolean // counts only if no member has an encryption key
   curve?: Curve
   backupTarget: string
   backupEvery: string // '' is none
@@ -54,6 +55,7 @@ export function createNetwork(n: NewNetwork): Intent {
     })),
   }
   if (n.afterReboot) properties.afterReboot = n.afterReboot
+  if (n.allowOperatorShare && !n.members.some(m => m.encryptionKey)) properties.allowOperatorShare = true
   if (n.curve) properties.curve = n.curve
   if (n.zones.length) properties.zones = n.zones
   if (n.constitution) properties.constitution = n.constitution

@@ -21,10 +21,10 @@ func newKeygen(env *command.Env, who string) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "keygen --name NAME",
 		Short: "Make a " + who + "'s key and certificate",
-		Long: `Writes NAME_privk.pem and NAME_cert.pem, with --enc-key also the RSA key
-NAME_enc_privk.pem and its public half NAME_enc_pubk.pem, which makes a member
-a holder of a recovery share. Private keys are readable by their owner only;
-existing files are never overwritten.
+		Long: `Writes NAME_privk.pem and NAME_cert.pem. A member also gets the RSA key
+NAME_enc_privk.pem and its public half NAME_enc_pubk.pem, with which it can hold
+a recovery share. Private keys are readable by their owner only; existing files
+are never overwritten.
 
 --encrypt protects the private keys with a passphrase. Commands ask for it.
 Scripts set SYNOD_KEY_PASSPHRASE_FILE or SYNOD_KEY_PASSPHRASE.
@@ -40,7 +40,7 @@ the helper in your configuration, so that --as NAME uses it from then on.`,
 	name := f.String("name", "", "name of the "+who+", and beginning of the files' names")
 	dir := f.String("dir", ".", "directory for the files")
 	curve := f.String("curve", "secp384r1", "secp384r1 or secp256r1")
-	enc := f.Bool("enc-key", false, "also make an encryption key")
+	enc := f.Bool("enc-key", who == "member", "also make an encryption key")
 	encrypt := f.Bool("encrypt", false, "protect the private keys with a passphrase")
 	addKeyHelper(c)
 	life := addValidFor(c)
@@ -85,7 +85,16 @@ the helper in your configuration, so that --as NAME uses it from then on.`,
 // passphraseMin is in characters, and equals the portal's PASSPHRASE_MIN.
 const passphraseMin = 8
 
-func writeEncrypted(env *command.Env, dir, name string, options keyfile.Options) (*keyfile.Made, error) {
+func writeEncrypted(env *command.Env, dir, name string, options keyfile.Options) (made *keyfile.Made, err error) {
+	options.Protect, err = newProtection(env)
+	if err != nil {
+		return nil, err
+	}
+	return keyfile.WriteWith(dir, name, options)
+}
+
+// newProtection asks for a new passphrase, and returns the function that encrypts a private key with it.
+func newProtection(env *command.Env) (func(key string) (string, error), error) {
 	passphrase, err := env.Keys().NewPassphrase()
 	if err != nil {
 		return nil, err
@@ -93,8 +102,7 @@ func writeEncrypted(env *command.Env, dir, name string, options keyfile.Options)
 	if utf8.RuneCount(passphrase) < passphraseMin {
 		return nil, fmt.Errorf("the passphrase is too short, so nothing was written: use at least %d characters. Five random words are better", passphraseMin)
 	}
-	options.Protect = func(key string) (string, error) { return pemfile.Encrypt(key, passphrase) }
-	return keyfile.WriteWith(dir, name, options)
+	return func(key string) (string, error) { return pemfile.Encrypt(key, passphrase) }, nil
 }
 
 // writeForHelper writes the public files last, so that nobody can propose a member whose keys do not work.
@@ -112,7 +120,7 @@ func writeForHelper(env *command.Env, dir, name string, words []string, options 
 	if options.Encryption {
 		keys.decrypter, err = helper.Decrypter()
 		if err != nil {
-			return nil, fmt.Errorf("--enc-key: %w", err)
+			return nil, hint.Add(fmt.Errorf("get the encryption key: %w", err), "if the helper only signs, pass --enc-key=false, and keep the encryption key in a file")
 		}
 		encryptionKey, err = pemfile.PublicPEM(keys.decrypter.Public())
 		if err != nil {

@@ -18,7 +18,7 @@ import (
 func NewMember(env *command.Env) *cobra.Command {
 	return command.NewGroup("member", "Members of a service, and their keys",
 		newKeygen(env, "member"), newCheckKey(env), newPKCS11Helper(env),
-		newMemberActivate(env), newMemberAdd(env), newMemberList(env), newHideOperator(env),
+		newMemberActivate(env), newMemberAdd(env), newMemberList(env), newHideOperator(env), newTakeShares(env),
 		newShow(env, "show ID", "Show a member", "  synod member show 5f3c…", entityPath("member")),
 		newMemberRemove(env), newMemberReplace(env), newMemberCheckCode(env), newSetData(env, "member"))
 }

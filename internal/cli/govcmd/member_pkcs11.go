@@ -16,7 +16,7 @@ and synod runs it whenever it needs your keys. It needs OpenSC's pkcs11-tool.
 
 synod asks for the token's PIN. Scripts set SYNOD_KEY_PIN_FILE or SYNOD_KEY_PIN.
 See docs/govern/keys.md.`,
-		Example: "  synod member keygen --name north --enc-key --key-helper 'synod member pkcs11-helper --module /usr/lib/softhsm/libsofthsm2.so --token north --id 01 --enc-id 02'",
+		Example: "  synod member keygen --name north --key-helper 'synod member pkcs11-helper --module /usr/lib/softhsm/libsofthsm2.so --token north --id 01 --enc-id 02'",
 		Args:    command.Args(cobra.ExactArgs(1)),
 	}
 	var token keyhelper.PKCS11

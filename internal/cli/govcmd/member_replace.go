@@ -151,11 +151,11 @@ func adviceOnKeys(err error, hasCertificate bool) string {
 	case hasCertificate:
 		return "if this is the new certificate, the replacement is in force already, and needs no more votes"
 	case errors.Is(err, replacement.ErrLosesShare):
-		return "put NAME_enc_pubk.pem beside NAME_cert.pem, or pass --encryption-key. synod member keygen --enc-key makes both"
+		return "put NAME_enc_pubk.pem beside NAME_cert.pem, or pass --encryption-key. synod member keygen makes both"
 	case errors.Is(err, replacement.ErrGainsShare):
 		return "leave out --encryption-key, and give it a share afterwards with synod member add"
 	case errors.Is(err, replacement.ErrReused):
-		return "the member makes new ones with synod member keygen --enc-key"
+		return "the member makes new ones with synod member keygen"
 	}
 	return "compare with synod member show"
 }

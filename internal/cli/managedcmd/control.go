@@ -205,6 +205,7 @@ type networkProperties struct {
 	Release           string           `json:"release,omitempty"`
 	Constitution      string           `json:"constitution,omitempty"`
 	api.Settings
+	AllowOperatorShare bool                `json:"allowOperatorShare,omitempty"` // only in a request
 	Conditions         []model.Condition   `json:"conditions,omitempty"`
 	Nodes              []model.NodeStatus  `json:"nodes,omitempty"`
 	Reboot             *model.Reboot       `json:"reboot,omitempty"`

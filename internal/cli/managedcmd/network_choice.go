@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"path/filepath"
-	"slices"
 	"time"
 
 	"synod/client"
@@ -20,9 +19,8 @@ import (
 
 // explainChoice says what a reboot means for a network that has just been created.
 func explainChoice(p networkProperties) string {
-	membersHoldShares := slices.ContainsFunc(p.Members, func(m memberResource) bool { return m.EncryptionKey != "" })
 	choice := reboot.Choice(printable.OneLine(p.AfterReboot.String())) // an unknown one is shown as the server spells it
-	return choice.Explain("--after-reboot keepers or sealed-resume", membersHoldShares)
+	return choice.Explain("--after-reboot keepers or sealed-resume", p.membersHoldShares())
 }
 
 // settleChoice replaces the choice in p if members have voted otherwise about sealed resume. With sealed

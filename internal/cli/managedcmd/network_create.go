@@ -26,7 +26,8 @@ func newNetworkCreate(env *command.Env) *cobra.Command {
 Each member is
 {certificate:FILE,identifier:TEXT,group:TEXT,encryption-key:FILE}; --members may
 be repeated. "synod member keygen" writes the files. Members with an encryption
-key get a recovery share.
+key get a recovery share. If no member has one, the operator would hold the only
+share, so the command needs --allow-operator-share.
 
 --file reads the request from a file, in JSON or YAML, with the names of the
 API: location, tags, properties. Options override the file.
@@ -52,6 +53,7 @@ activate finds it, and refuses a service that the server has founded otherwise.
 	kind := newKindFlags(c)
 	members := f.StringArray("members", nil, "a member, or a list of members")
 	constitution := f.String("constitution", "", "file with the members' own constitution, instead of the shipped one")
+	allowOperatorShare := f.Bool("allow-operator-share", false, "if no member has an encryption key, give the operator the only recovery share, with which it can read all data")
 	founder := newFounder(n, c)
 	f.StringVar(&founder.out, "charter-out", "", "also write the charter to this `file`, for the other founders")
 	c.RunE = func(cmd *cobra.Command, argv []string) error {
@@ -85,11 +87,16 @@ activate finds it, and refuses a service that the server has founded otherwise.
 			body.Properties.Constitution = string(text)
 		}
 		body.Location = cmp.Or(body.Location, defaultLocation)
+		body.Properties.AllowOperatorShare = body.Properties.AllowOperatorShare || *allowOperatorShare
 		ctx, cl, done, err := n.dial(cmd.Context())
 		if err != nil {
 			return err
 		}
 		defer done()
+		err = checkShares(ctx, cl, path, body.Properties)
+		if err != nil {
+			return err
+		}
 		if err := n.ensureGroup(ctx, cl, body.Location); err != nil {
 			return err
 		}

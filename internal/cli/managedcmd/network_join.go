@@ -59,7 +59,7 @@ or your flags name. That needs no managed service.`,
 			return command.Usagef(cmd, "invalid link: pass all of https://HOST/portal/invite#SECRET, in quotes")
 		}
 		if *as == "" {
-			return command.Usagef(cmd, "pass your key with --as; synod member keygen --enc-key makes one")
+			return command.Usagef(cmd, "pass your key with --as; synod member keygen makes one")
 		}
 		err = env.KeepOutputPrivate()
 		if err != nil {

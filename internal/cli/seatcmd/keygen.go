@@ -130,7 +130,7 @@ func (k *keygen) member() (*parties.Member, error) {
 		err = errors.New("it has none")
 	}
 	if err != nil {
-		return nil, fmt.Errorf("a founder needs an encryption key for its recovery share, as from synod member keygen --enc-key: %w", err)
+		return nil, fmt.Errorf("a founder needs an encryption key for its recovery share, as from synod member keygen: %w", err)
 	}
 	return &parties.Member{Certificate: key.CertificatePEM(), EncryptionKey: encryptionKey}, nil
 }

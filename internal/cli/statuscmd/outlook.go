@@ -80,6 +80,7 @@ func (s *survey) readMargins(ctx context.Context) error {
 		return err
 	}
 	s.rules = state.Rules
+	s.report.onlyOperatorHoldsShare = state.OnlyOperatorHoldsShare()
 	s.report.Margins = new(state.Report(nil))
 	now := s.report.Margins.Now
 	if now.Voters < now.Majority || now.Shares < 0 { // there is no margin to describe

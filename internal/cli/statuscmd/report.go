@@ -56,6 +56,8 @@ type report struct {
 	Retention      *history.Erasure `json:"retention,omitempty"`
 
 	ending []string // the reasons of the warnings about credentials
+
+	onlyOperatorHoldsShare bool
 }
 
 // gap is something that the command could not find out.
@@ -133,9 +135,13 @@ func (r *report) facts() (lines []string) {
 	if r.Expiry != nil {
 		add("expiry", r.Expiry.String())
 	}
-	if r.hasKeepers() {
+	switch {
+	case r.Keepers == nil:
+	case r.hasKeepers():
 		add("keepers", strings.TrimPrefix(r.Keepers.String(), "keepers "))
-	} else if r.Keepers != nil {
+	case r.onlyOperatorHoldsShare:
+		add("keepers", "none; the operator holds the only recovery share, so a recovery needs no member's share")
+	default:
 		add("keepers", "none, so members must approve each recovery themselves")
 	}
 	if r.Margins != nil {

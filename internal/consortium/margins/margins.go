@@ -77,6 +77,12 @@ func (s State) Margin() Margin {
 	return m
 }
 
+// OnlyOperatorHoldsShare reports whether a recovery gets all its shares from the operator.
+func (s State) OnlyOperatorHoldsShare() bool {
+	operators := s.count(func(m Member) bool { return m.holdsShare() && tables.IsOperator(m.Data) })
+	return operators > 0 && operators == s.count(Member.holdsShare)
+}
+
 func majority(n int) int { return n/2 + 1 }
 
 func (s State) hasVote(m Member) bool { return (&tally.Electorate{Rules: s.Rules}).HasVote(m.Member) }

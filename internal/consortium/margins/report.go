@@ -149,7 +149,7 @@ func (s State) Thresholds() map[string]int {
 	found := map[string]int{}
 	for _, w := range s.warnings() {
 		remains := slices.ContainsFunc(fitted.warnings(), func(other warning) bool { return other.danger == w.danger })
-		if !remains {
+		if !remains && w.danger != operatorShare { // the operator's share has a task of its own
 			found[w.text] = fitted.Threshold
 		}
 	}
@@ -188,7 +188,7 @@ func (s State) warnings() (all []warning) {
 	}
 	switch {
 	case s.count(operatorOpens) > 0:
-		all = append(all, warning{operatorShare, "The operator can open the private data alone, with its recovery share. " + remedy})
+		all = append(all, warning{operatorShare, "The operator can open the private data alone, with its recovery share. Members can vote to take that share away."})
 	case s.Threshold == 1 && m.Participants > 1:
 		all = append(all, warning{oneShare, fmt.Sprintf("One recovery share is enough: each of the %d holders can open the private data alone. %s", m.Participants, remedy)})
 	}

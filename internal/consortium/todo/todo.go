@@ -31,6 +31,7 @@ const (
 	KindKeeper     Kind = "keeper"
 	KindRemoval    Kind = "removal" // that a recovery has undone
 	KindRemedy     Kind = "remedy"  // for a warning
+	KindShares     Kind = "shares"  // to take them from the operator
 	// KindSilentKeeper needs no notification: after each election, all keepers are silent until their next report.
 	KindSilentKeeper Kind = "silent_keeper"
 )
@@ -101,7 +102,7 @@ func List(in *Input) []Task {
 	tasks = append(tasks, in.recoveryTasks()...)
 	// A plain vote for the opening would skip the checks of a recovery, and all else can wait for its end.
 	if !in.IsRecovering() {
-		tasks = append(tasks, in.withRepairs(in.votes())...)
+		tasks = append(tasks, in.withHandover(in.withRepairs(in.votes()))...)
 		tasks = append(tasks, in.newRules()...)
 		tasks = append(tasks, in.signatures()...)
 		tasks = append(tasks, in.keepers()...)

@@ -119,6 +119,8 @@ type RequestProperties struct {
 	AzureSettings
 	OwnRequest
 	ApplicationType string `json:"applicationType,omitempty"` // of a ledger
+	// AllowOperatorShare lets the request found a service in which no member has an encryption key. It is not stored.
+	AllowOperatorShare bool `json:"allowOperatorShare,omitempty"`
 }
 
 // OwnRequest has the properties that only Synod's own api-version accepts. It is also the body of the

@@ -30,7 +30,7 @@ func TestCurveIsChosenAtCreationAndNeverChanges(t *testing.T) {
 			s := newService(t)
 			s.makeGroup(t)
 			s.want(t, 400, "PUT", bankPath+ownQuery, createBody(`,"curve":"P-256"`)).says(t, "Use secp384r1 or secp256r1")
-			s.want(t, 201, "PUT", bankPath+ownQuery, createBody(c.sent))
+			s.want(t, 201, "PUT", bankPath+ownQuery, ownBody(c.sent))
 			s.finish(t)
 			s.serveOn(t, c.key)
 			s.want(t, 400, "PATCH", bankPath+ownQuery, `{"properties":{"curve":"`+c.other+`"}}`).says(t, "has the curve "+c.has+", and its curve cannot change")
@@ -63,13 +63,13 @@ func TestCreationAfterAFailureChoosesTheCurveAgain(t *testing.T) {
 		method, path, body string
 	}{
 		"restore":  {202, "POST", bankPath + "/restore" + azure, `{"fileShareName":"a","uri":"store:default","restoreRegion":"southcentralus"}`},
-		"creation": {201, "PUT", bankPath + ownQuery, createBody("")},
+		"creation": {201, "PUT", bankPath + ownQuery, ownBody("")},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := newService(t)
 			s.makeGroup(t)
 			s.want(t, first.status, first.method, first.path, first.body)
-			chosen := createBody(`,"curve":"secp256r1"`)
+			chosen := ownBody(`,"curve":"secp256r1"`)
 			s.want(t, 409, "PUT", bankPath+ownQuery, chosen).says(t, model.CodeOperationNotAllowed)
 			finish(t.Context(), t, s.Store, &model.Error{Code: "NodeFailed", Message: "The first node has ended."})
 			s.want(t, 201, "PUT", bankPath+ownQuery, chosen).says(t, `"curve":"secp256r1"`)

@@ -15,7 +15,7 @@ import (
 func FuzzRequest(f *testing.F) {
 	for _, r := range []struct{ method, path, query, body, header string }{
 		{"PUT", base + "/fuzz", azure[1:], createBody(), ""},
-		{"PUT", base + "/fuzz", ownQuery[1:], createBody(`,"zones":["a"],"backupPolicy":{"every":"1h","target":"store:x"}`), "*"},
+		{"PUT", base + "/fuzz", ownQuery[1:], ownBody(`,"zones":["a"],"backupPolicy":{"every":"1h","target":"store:x"}`), "*"},
 		{"PATCH", base + "/bank", ownQuery[1:], `{"tags":{"a":null},"properties":{"nodeCount":5}}`, `"abc"`},
 		{"POST", base + "/bank/restore", azure[1:], `{"fileShareName":"a","uri":"b","restoreRegion":"c"}`, ""},
 		{"POST", base + "/bank/nodes/1/replace", ownQuery[1:], "", ""},

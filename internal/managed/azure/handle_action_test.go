@@ -24,7 +24,7 @@ func TestOwnVersionHasFurtherPropertiesAndActions(t *testing.T) {
 		t.Errorf("the target is shown as %s", target)
 	}
 	// What was read can be sent back.
-	s.want(t, 201, "PUT", base+"/bank"+ownQuery, createBody(`,"backupPolicy":{"target":`+jsonText(target)+`}`))
+	s.want(t, 201, "PUT", base+"/bank"+ownQuery, ownBody(`,"backupPolicy":{"target":`+jsonText(target)+`}`))
 	n, err := s.Store.NetworkNamed(t.Context(), "bank")
 	if err != nil || !strings.Contains(n.Desired.Backup.Target, "key:secret@") || n.Desired.Backup.Keep != 7 {
 		t.Errorf("got %+v, %v, want the secret address, and 7 backups kept", n.Desired.Backup, err)

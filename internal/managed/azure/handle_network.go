@@ -208,6 +208,7 @@ func (s *Server) tryWriteNetwork(c *call, n model.Network, in api.NetworkRequest
 	}
 	s.checkApplication(c, n, before, &f)
 	checkChoice(before.AfterReboot, n, &f)
+	checkShares(c, n, before.Members, in.Properties, put, &f)
 	if err := f.Err(); err != nil {
 		return nil, err
 	}

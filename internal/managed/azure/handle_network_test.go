@@ -48,9 +48,9 @@ func TestFailedCreateAcceptsNewProperties(t *testing.T) {
 	s := newService(t)
 	s.makeGroup(t)
 	failed := &model.Error{Code: "ConstitutionInvalid", Message: "It does not compile."}
-	s.want(t, 201, "PUT", base+"/new"+ownQuery, createBody(`,"constitution":"nonsense"`))
+	s.want(t, 201, "PUT", base+"/new"+ownQuery, ownBody(`,"constitution":"nonsense"`))
 	finish(t.Context(), t, s.Store, failed)
-	again := strings.Replace(createBody(`,"constitution":"export function resolve() {}"`), `"encryptionkey":null`, `"encryptionkey":""`, 1)
+	again := strings.Replace(ownBody(`,"constitution":"export function resolve() {}"`), `"encryptionkey":null`, `"encryptionkey":""`, 1)
 	s.want(t, 201, "PUT", base+"/new"+ownQuery, again)
 	if running, err := s.Store.RunningOperations(t.Context()); err != nil || len(running) != 1 || running[0].Kind != model.KindCreate {
 		t.Errorf("running: %+v, %v", running, err)

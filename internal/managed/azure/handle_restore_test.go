@@ -38,7 +38,7 @@ func newRestoreBench(t *testing.T) *restoreBench {
 	})
 	b.makeGroup(t)
 	b.want(t, 201, "PUT", elsewhere+"?api-version=2021-04-01", `{"location":"local"}`)
-	b.want(t, 201, "PUT", bankPath+ownQuery, createBody(`,"nodeCount":5,"readers":2,"deleteProtection":true,"backupPolicy":{"target":"s3://key:secret@bucket"}`))
+	b.want(t, 201, "PUT", bankPath+ownQuery, ownBody(`,"nodeCount":5,"readers":2,"deleteProtection":true,"backupPolicy":{"target":"s3://key:secret@bucket"}`))
 	b.finish(t)
 	b.manifest = model.BackupRecord{Share: "bank-1", Network: bankPath, At: b.clock.now(), Service: model.ServiceKey(testMember.CertPEM)}
 	return b
@@ -90,7 +90,7 @@ func TestOnlyTheOwnerOfTheSourceRestores(t *testing.T) {
 		b.restore(403, "eve", twinPath, "")
 	}
 	// Eve owns an earlier copy, which knows the source's service.
-	b.want(t, 201, "PUT", twinPath+"2"+ownQuery, createBody())
+	b.want(t, 201, "PUT", twinPath+"2"+ownQuery, ownBody())
 	other, err := identity.NewMember("other", "", time.Now())
 	if err != nil {
 		t.Fatal(err)
@@ -138,7 +138,7 @@ func TestBackupBelongsToTheNetworkThatRanItsServiceFirst(t *testing.T) {
 	now := b.clock.now()
 	hours := func(n time.Duration) time.Time { return now.Add(n * time.Hour) }
 	for _, name := range []string{"a-copy", "z-copy"} {
-		b.want(t, 201, "PUT", base+"/"+name+ownQuery, createBody())
+		b.want(t, 201, "PUT", base+"/"+name+ownQuery, ownBody())
 		b.grant("eve", "owner", base+"/"+name)
 	}
 	for name, status := range map[string]model.Status{
@@ -162,7 +162,7 @@ func TestBackupBelongsToTheNetworkThatRanItsServiceFirst(t *testing.T) {
 func TestRestoreInPlaceIsADeletion(t *testing.T) {
 	b := newRestoreBench(t)
 	const inPlace, keep = `,"inPlace":true`, base + "/keep"
-	b.want(t, 201, "PUT", keep+ownQuery, createBody())
+	b.want(t, 201, "PUT", keep+ownQuery, ownBody())
 	b.finish(t)
 	b.grant("ann", "owner", bankPath)
 	b.grant("ann", "operator", groupPath)

@@ -164,6 +164,11 @@ func createBody(more ...string) string {
 		`"memberIdentityCertificates":[{"certificate":` + jsonText(testMember.CertPEM) + `,"encryptionkey":null,"tags":{"identifier":"member0","group":"contoso"}}]` + strings.Join(more, "") + `}}`
 }
 
+// ownBody is createBody for OwnVersion, in which a member without an encryption key needs a choice.
+func ownBody(more ...string) string {
+	return createBody(append(more, `,"allowOperatorShare":true`)...)
+}
+
 // finish does what a reconciler would: it ends each running operation.
 func (s *service) finish(t testing.TB) { finish(t.Context(), t, s.Store, nil) }
 

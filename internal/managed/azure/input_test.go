@@ -46,7 +46,7 @@ func TestKeyTwiceInABodyIsRefused(t *testing.T) {
 func TestOptionalPropertiesAcceptEmptyStrings(t *testing.T) {
 	s := newService(t)
 	s.makeGroup(t)
-	a := s.want(t, 201, "PUT", base+"/bank"+ownQuery, createBody(`,"runningState":"","enclavePlatform":"","upgradeStrategy":"","release":"","constitution":""`))
+	a := s.want(t, 201, "PUT", base+"/bank"+ownQuery, ownBody(`,"runningState":"","enclavePlatform":"","upgradeStrategy":"","release":"","constitution":""`))
 	for path, want := range map[string]any{
 		"properties.upgradeStrategy": model.Supervised, "properties.deploymentType.languageRuntime": "JS",
 	} {

@@ -128,7 +128,7 @@ func TestKindAndTypeAreFixedBeforeThereIsAService(t *testing.T) {
 	s := newService(t)
 	s.makeGroup(t)
 	s.want(t, 201, "PUT", auditLedger, ledgerBody(entraUsers))
-	s.want(t, 201, "PUT", bankPath+ownQuery, createBody())
+	s.want(t, 201, "PUT", bankPath+ownQuery, ownBody())
 	finish(t.Context(), t, s.Store, &model.Error{Code: model.CodeFirstNodeFailed})
 	s.want(t, 400, "PATCH", auditLedger, ledgerBody(`"ledgerType":"Public"`)).says(t, "type cannot change")
 	s.want(t, 400, "PATCH", bankPath+ownQuery, ledgerBody(`"kind":"ledger","deploymentType":{"appSourceUri":""}`)).says(t, "kind cannot change")

@@ -19,7 +19,7 @@ func TestEachChangeOfReleaseIsCheckedAgainstTheApplication(t *testing.T) {
 		return nil
 	}
 	s.want(t, 400, "PUT", bankPath+ownQuery, createBody(`,"release":"old"`)).says(t, "too old")
-	s.want(t, 201, "PUT", bankPath+ownQuery, createBody(""))
+	s.want(t, 201, "PUT", bankPath+ownQuery, ownBody(""))
 	s.finish(t)
 	s.want(t, 400, "PATCH", bankPath+ownQuery, `{"properties":{"release":"old"}}`).says(t, "too old")
 	s.want(t, 400, "POST", bankPath+"/upgrade"+ownQuery, `{"release":"old"}`).says(t, "too old")

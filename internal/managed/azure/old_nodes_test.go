@@ -11,7 +11,7 @@ func TestNetworkWithOldNodesCanOnlyBePausedOrDeleted(t *testing.T) {
 	s := newService(t)
 	s.makeGroup(t)
 	s.CheckRelease = nil
-	s.want(t, 201, "PUT", bankPath+ownQuery, createBody(""))
+	s.want(t, 201, "PUT", bankPath+ownQuery, ownBody(""))
 	s.finish(t)
 	before := testkit.Must(s.Store.NetworkNamed(t.Context(), "bank"))
 	before.Status.Conditions = []model.Condition{{Type: model.ConditionStalled, Status: "True", Reason: model.ReasonReleaseTooOld}}

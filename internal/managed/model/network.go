@@ -93,6 +93,11 @@ func FirstApps() []string { return []string{AppSample, "shared-risk", "four-eyes
 // HasFirstApp reports whether the network starts with an application.
 func (d Desired) HasFirstApp() bool { return slices.Contains(FirstApps(), d.AppSourceURI) }
 
+// MembersHoldShares reports whether a first member has an encryption key. Otherwise the operator gets the only share.
+func (d Desired) MembersHoldShares() bool {
+	return slices.ContainsFunc(d.Members, func(m Member) bool { return m.EncryptionKey != "" })
+}
+
 // DefaultCertificateDays is the default of Desired.CertificateDays.
 const DefaultCertificateDays = 90
 

@@ -74,6 +74,21 @@ func WriteWith(dir, name string, o Options) (*Made, error) {
 	return writeAll(dir, who.CertDER, files)
 }
 
+// AddEncryptionKey makes the RSA key pair of a member who has none, and returns its public half and the new files.
+// protect is as in Options. If a file already exists, the error wraps fs.ErrExist and nothing is written.
+func (f Files) AddEncryptionKey(protect func(keyPEM string) (string, error)) (public string, written []string, err error) {
+	private, public, err := identity.NewEncryptionKey()
+	if err == nil && protect != nil {
+		private, err = protect(private)
+	}
+	if err != nil {
+		return "", nil, err
+	}
+	files := []newFile{{filepath.Base(f.EncryptionKey), private, privateMode}, {filepath.Base(f.PublicEncryptionKey), public, 0o644}}
+	err = writeNew(filepath.Dir(f.EncryptionKey), files, &written)
+	return public, written, err
+}
+
 // WritePublic is Write for keys that are kept elsewhere. It writes a self-signed certificate, and the
 // public encryption key (PEM) unless that is empty.
 func WritePublic(dir, name string, key crypto.Signer, encryptionKey string, life time.Duration) (*Made, error) {

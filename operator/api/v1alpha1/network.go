@@ -45,6 +45,7 @@ type Network struct {
 // +kubebuilder:validation:XValidation:rule="(has(self.ledger) && has(self.ledger.type) && self.ledger.type == 'Public') == (has(oldSelf.ledger) && has(oldSelf.ledger.type) && oldSelf.ledger.type == 'Public')",message="the type of a ledger never changes: create another network"
 // +kubebuilder:validation:XValidation:rule="!has(self.ledger) || has(self.kind)",message="only a ledger has the field ledger: set kind to ledger, or remove the field"
 // +kubebuilder:validation:XValidation:rule="!has(self.kind) || !has(self.application) || self.application == 'none'",message="a ledger runs no other application: remove application or kind"
+// +kubebuilder:validation:XValidation:rule="(has(self.allowOperatorShare) && self.allowOperatorShare) || (has(self.members) && self.members.exists(m, has(m.encryptionKey) && size(m.encryptionKey) > 0)) || !has(oldSelf.members) || !oldSelf.members.exists(m, has(m.encryptionKey) && size(m.encryptionKey) > 0)",message="without a member's encryptionKey, the operator would hold the only recovery share: keep the key, or set allowOperatorShare"
 type NetworkSpec struct {
 	// Kind: the nodes of a ledger run synod-ledger, and need no application. Without a kind, they run
 	// the application of the members.
@@ -93,6 +94,10 @@ type NetworkSpec struct {
 	// +kubebuilder:validation:MaxItems=100
 	// +optional
 	Members []Member `json:"members,omitempty"`
+	// AllowOperatorShare lets a new network start although no member has an encryptionKey. The operator
+	// then holds the only recovery share, and can read all data. It has no effect on an existing service.
+	// +optional
+	AllowOperatorShare bool `json:"allowOperatorShare,omitempty"`
 	// Constitution is the JavaScript text of the constitution. Empty means the shipped one for
 	// managed networks.
 	// +kubebuilder:validation:MaxLength=1000000

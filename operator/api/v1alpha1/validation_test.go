@@ -155,6 +155,12 @@ func TestForbiddenChangesAreRefused(t *testing.T) {
 			{"a constitution", "constitution: x", "set_constitution"},
 			{"a member", "members: [{certificate: PEM}]", "set_member"},
 		}},
+		{"Network", "members: [{certificate: PEM, encryptionKey: PEM}]", nil, []change{
+			{"another encryption key", "members: [{certificate: PEM, encryptionKey: other}]", ""},
+			{"no encryption key", "members: [{certificate: PEM, encryptionKey: ''}]", "allowOperatorShare"},
+			{"no members", "nodes: 3", "allowOperatorShare"},
+			{"the operator's share by choice", "allowOperatorShare: true", ""},
+		}},
 		{"Network", "nodes: 3", nil, []change{{"sealing in time", "afterReboot: SealedResume", ""}}},
 		{"Network", "nodes: 3", served, []change{{"keepers", "afterReboot: Keepers", ""}, {"sealing without a vote", "afterReboot: SealedResume", "set_sealed_resume"}}},
 		{"Network", "nodes: 3", sealed, []change{{"sealing after a vote", "afterReboot: SealedResume", ""}, {"no choice", "nodes: 5", ""}}},

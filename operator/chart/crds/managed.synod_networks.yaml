@@ -81,6 +81,11 @@ spec:
                 - SealedResume
                 - People
                 type: string
+              allowOperatorShare:
+                description: |-
+                  AllowOperatorShare lets a new network start although no member has an encryptionKey. The operator
+                  then holds the only recovery share, and can read all data. It has no effect on an existing service.
+                type: boolean
               application:
                 default: none
                 description: 'Application is the first application: none, the sample,
@@ -1531,6 +1536,12 @@ spec:
                 kind'
               rule: '!has(self.kind) || !has(self.application) || self.application
                 == ''none'''
+            - message: 'without a member''s encryptionKey, the operator would hold
+                the only recovery share: keep the key, or set allowOperatorShare'
+              rule: (has(self.allowOperatorShare) && self.allowOperatorShare) || (has(self.members)
+                && self.members.exists(m, has(m.encryptionKey) && size(m.encryptionKey)
+                > 0)) || !has(oldSelf.members) || !oldSelf.members.exists(m, has(m.encryptionKey)
+                && size(m.encryptionKey) > 0)
           status:
             description: NetworkStatus is the observed state of a network.
             properties:

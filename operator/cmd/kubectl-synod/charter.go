@@ -119,7 +119,7 @@ func checkFounds(n *v1alpha1.Network) error {
 	if n.Spec.RestoreFrom != nil {
 		return hint.Add(errors.New("a network with restoreFrom keeps the members of its backup, and gets no new charter"), "create it with kubectl apply")
 	}
-	return nil
+	return founded.CheckShares(&n.Spec)
 }
 
 // readPolicy returns nil if no file is named.
@@ -144,9 +144,6 @@ func (f *founder) save() error {
 	file := cmp.Or(f.charterOut, charterFile(f.charter.Name))
 	if err := f.writeKeeping(file, text); err != nil {
 		return err
-	}
-	if f.charter.Operator.Share {
-		fmt.Fprintln(f.errors, "warning: no member has an encryptionKey, so the operator gets the recovery share, and can read all data")
 	}
 	_, err = fmt.Fprintf(f.out, `wrote %[1]s. Give it to each member, who activates with it:
   synod member activate --as MEMBER --charter %[1]s

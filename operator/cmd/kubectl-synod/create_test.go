@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"os"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -91,6 +92,7 @@ func TestAManifestWithoutACharterCreatesNothing(t *testing.T) {
 		"is_operator":                   strings.Replace(text, "identifier", "is_operator", 1),
 		"restoreFrom keeps":             text + "  restoreFrom: {}\n",
 		"spec.afterReboot":              text + "  afterReboot: sealed-resume\n",
+		"spec.allowOperatorShare":       regexp.MustCompile(`encryptionKey: ".*", `).ReplaceAllString(text, ""),
 		"already set":                   text + "  members: []\n",
 		"several networks":              text + text,
 		"has no resource":               "",

@@ -60,7 +60,7 @@ func TestManyNetworks(t *testing.T) {
 	for made, ready := 0, 0; ready < *networks; ready = countReady(t, cluster) {
 		for ; made < min(ready+together, *networks); made++ {
 			meta := metav1.ObjectMeta{Namespace: namespace, Name: fmt.Sprintf("net%04d", made)}
-			testkit.NoError(t, kubectl.Create(ctx, &v1alpha1.Network{ObjectMeta: meta, Spec: v1alpha1.NetworkSpec{Nodes: 3}}))
+			testkit.NoError(t, kubectl.Create(ctx, &v1alpha1.Network{ObjectMeta: meta, Spec: v1alpha1.NetworkSpec{Nodes: 3, AllowOperatorShare: true}}))
 			if progress = time.Now(); made%100 == 0 {
 				t.Logf("%d networks after %.0f s", made, time.Since(began).Seconds())
 			}

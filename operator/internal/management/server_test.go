@@ -230,7 +230,7 @@ func network(t *testing.T, more string) string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return `{"location":"westeurope","tags":{"dept":"finance"},"properties":{"nodeCount":3,"memberIdentityCertificates":[{"certificate":` + string(cert) + `,"tags":{"b":1,"a":2}}]` + more + `}}`
+	return `{"location":"westeurope","tags":{"dept":"finance"},"properties":{"nodeCount":3,"allowOperatorShare":true,"memberIdentityCertificates":[{"certificate":` + string(cert) + `,"tags":{"b":1,"a":2}}]` + more + `}}`
 }
 
 // TestAPIAndKubectlSeeOneSet makes networks by the API and by kubectl, and finds each in the other place.
@@ -272,7 +272,7 @@ func TestAPIAndKubectlSeeOneSet(t *testing.T) {
 
 	// By kubectl, in a namespace that the API has not made.
 	namespace := apiserver.Namespace(t, kubectl)
-	if err := kubectl.Create(t.Context(), &v1alpha1.Network{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: "shop"}, Spec: v1alpha1.NetworkSpec{Nodes: 1}}); err != nil {
+	if err := kubectl.Create(t.Context(), &v1alpha1.Network{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: "shop"}, Spec: v1alpha1.NetworkSpec{Nodes: 1, AllowOperatorShare: true}}); err != nil {
 		t.Fatal(err)
 	}
 	other := subscription + "/resourceGroups/" + namespace

@@ -102,7 +102,7 @@ func (w *world) apply() {
 	}
 	check(w.api.create(&v1alpha1.Network{
 		ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: networkName},
-		Spec:       v1alpha1.NetworkSpec{Nodes: w.plan.nodes, Application: "none", CertificateDays: certificateDays, DeletionPolicy: "Retain"},
+		Spec:       v1alpha1.NetworkSpec{Nodes: w.plan.nodes, AllowOperatorShare: true, Application: "none", CertificateDays: certificateDays, DeletionPolicy: "Retain"},
 	}))
 }
 

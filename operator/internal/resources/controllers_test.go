@@ -167,7 +167,7 @@ func (o *operator) get(into client.Object, name string) bool {
 }
 
 func bank() *v1alpha1.Network {
-	return &v1alpha1.Network{ObjectMeta: metav1.ObjectMeta{Name: "bank"}, Spec: v1alpha1.NetworkSpec{Nodes: 3}}
+	return &v1alpha1.Network{ObjectMeta: metav1.ObjectMeta{Name: "bank"}, Spec: v1alpha1.NetworkSpec{Nodes: 3, AllowOperatorShare: true}}
 }
 
 // TestKubectlAloneChangesANetwork changes a network with kubectl alone.
@@ -220,6 +220,28 @@ func TestKubectlAloneChangesANetwork(t *testing.T) {
 		}
 		return len(events.Items) > 0 && strings.HasPrefix(events.Items[0].Reason, "Operation")
 	})
+}
+
+func TestTheOperatorGetsTheOnlyShareOnlyByChoice(t *testing.T) {
+	o := newOperator(t, true, backup.Policy{})
+	close(o.hold)
+	n := bank()
+	n.Spec.AllowOperatorShare = false
+	o.create(n)
+	o.await("the refusal", func() bool {
+		o.get(n, "bank")
+		c := meta.FindStatusCondition(n.Status.Conditions, "Ready")
+		return c != nil && strings.Contains(c.Message, "spec.allowOperatorShare")
+	})
+	if got := o.kinds("bank"); got != "" {
+		t.Fatalf("got the operations %q, want none", got)
+	}
+	o.patch(n, `{"spec":{"allowOperatorShare":true}}`)
+	o.await("the creation", func() bool { return o.kinds("bank") == "create Succeeded" })
+
+	// A network of an earlier release lacks the field.
+	o.patch(n, `{"spec":{"allowOperatorShare":null,"nodes":5}}`)
+	o.await("the update", func() bool { return o.kinds("bank") == "create Succeeded, update Succeeded" })
 }
 
 // TestFailureShowsUntilASuccess is told in the network, where people look, until an operation succeeds.
@@ -402,7 +424,7 @@ func TestNetworkWaitsForReleaseAndBackup(t *testing.T) {
 
 	// While a network is being deleted, only some of its disks may be retained.
 	const hold = "example.com/hold"
-	old := &v1alpha1.Network{ObjectMeta: metav1.ObjectMeta{Name: "old", Finalizers: []string{hold}}, Spec: v1alpha1.NetworkSpec{Nodes: 1}}
+	old := &v1alpha1.Network{ObjectMeta: metav1.ObjectMeta{Name: "old", Finalizers: []string{hold}}, Spec: v1alpha1.NetworkSpec{Nodes: 1, AllowOperatorShare: true}}
 	o.create(old)
 	if err := o.kubectl.Delete(t.Context(), old); err != nil {
 		t.Fatal(err)

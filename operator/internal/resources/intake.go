@@ -22,6 +22,7 @@ import (
 	"synod/internal/base/oldest"
 	"synod/internal/managed/model"
 	"synod/operator/api/v1alpha1"
+	"synod/operator/internal/founded"
 	"synod/operator/internal/pods"
 )
 
@@ -242,6 +243,10 @@ func (s *Store) adopt(ctx context.Context, o *v1alpha1.Network) (again time.Dura
 	}
 	if why := ledgerFault(&o.Spec); why != "" {
 		return 0, s.complain(ctx, o, "InvalidSpec", why)
+	}
+	err = founded.CheckShares(&o.Spec)
+	if err != nil {
+		return 0, s.complain(ctx, o, "InvalidSpec", err.Error())
 	}
 	if from := o.Spec.RestoreFrom; from != nil && o.Annotations[v1alpha1.AnnotationRestore] == "" {
 		source, why, err := s.restoreSource(ctx, o.Namespace, o.Spec.LedgerType(), from)

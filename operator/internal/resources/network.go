@@ -151,6 +151,7 @@ func setDesired(o *v1alpha1.Network, d model.Desired) error {
 	})
 	set(ledgerSpec(old.Ledger), ledgerSpec(d.Ledger), func() { spec.Ledger = ledgerSpec(d.Ledger) })
 	set(old.Members, d.Members, func() {
+		spec.AllowOperatorShare = !d.MembersHoldShares() // the API has checked the request's choice
 		spec.Members = nil
 		for _, m := range d.Members {
 			one := v1alpha1.Member{Certificate: m.Certificate, EncryptionKey: m.EncryptionKey}

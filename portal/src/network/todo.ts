@@ -31,6 +31,7 @@ const steps = new Map([
   ['share', ['/recovery?share', 'Submit your share']],
   ['succession', ['/recovery', 'Recovery']],
   ['members', ['/trust?sign-members', 'Review the members']],
+  ['shares', ['/members', 'Take over the shares']],
   ['keeper', ['/recovery', 'Keepers']],
   ['silent_keeper', ['/recovery', 'Keepers']],
 ])

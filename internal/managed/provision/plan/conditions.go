@@ -193,7 +193,7 @@ func membersInControl(s Service) model.Condition {
 	case s.Members == 1:
 		c.Reason, c.Message = "NoMembers", "nobody can vote, so the ledger can never be upgraded or get members; "+exposed+": for data that matters, create a ledger with members"
 	case s.OperatorHolds && s.Threshold <= 1:
-		c.Reason, c.Message = "OperatorRecovers", exposed+": for data that matters, create a ledger whose members have encryption keys"
+		c.Reason, c.Message = "OperatorRecovers", exposed+": members end that with proposals (synod member take-shares)"
 	default:
 		c.Status, c.Reason = "True", "MembersRecover"
 	}

@@ -26,6 +26,7 @@ import { charterOf, saveCharter } from '../../trust/charter'
 import { useDerived } from '../../ui/derived'
 import { HideOperator } from './hide_operator'
 import { outcomeOf } from './proposed'
+import { TakeShares } from './take_shares'
 import { PresentMargins } from './threshold'
 import { ImportKey } from '../../signing/make_key'
 import { Invitations } from './invitations'
@@ -108,6 +109,7 @@ export function Members({ n, trust }: PageProps) {
           </p>
         </Notice>
       )}
+      <TakeShares n={n} members={members} held={held} onDone={setDone} />
       <HideOperator n={n} members={members} onDone={setDone} />
       {loaded && <Invitations n={n} trust={trust} members={members} pageFailed={!!error} />}
       {loaded && <PresentMargins n={n} />}

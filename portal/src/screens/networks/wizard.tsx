@@ -7,7 +7,20 @@ import * as db from '../../crypto/db'
 import { createNetwork, type NewNetwork } from '../../intents'
 import { createKey } from '../../lock/keyring'
 import { NewKeyFields, notChosen, passphraseMissing, type Chosen } from '../../lock/new_passphrase'
-import { Button, Choices, Cli, Field, Notice, Panel, ProblemView, Segments, Title, count, download } from '../../ui/ui'
+import {
+  Button,
+  Check,
+  Choices,
+  Cli,
+  Field,
+  Notice,
+  Panel,
+  ProblemView,
+  Segments,
+  Title,
+  count,
+  download,
+} from '../../ui/ui'
 import { Request, run } from '../../network/act'
 import { applications } from '../../network/applications'
 import { allowActivation } from '../../signing/activate'
@@ -77,12 +90,15 @@ export function Wizard() {
       : names.data?.networks.some(x => x.name.toLowerCase() === n.name.toLowerCase()) || (taken && taken === n.name)
         ? 'This name is taken'
         : ''
+  const all = founder.name.trim() ? [{ name: founder.name.trim(), encryptionKey: 'later' }, ...n.members] : n.members
+  const isKeyless = all.length > 0 && !all.some(m => m.encryptionKey)
   const missing =
     names.data?.refused.write ||
     (virtual === undefined ? 'Waiting for the managed service' : '') ||
     nameError ||
     (n.name ? '' : 'Enter a name for the network') ||
     founderMissing(founder, n.members.length) ||
+    (isKeyless && !n.allowOperatorShare ? 'Add a member with an encryption key, or give the operator the share' : '') ||
     (wantsOwnConstitution(n) && !['customImage', 'ledger'].includes(n.app)
       ? 'With your own constitution, choose “None yet” as the application'
       : '') ||
@@ -166,7 +182,6 @@ export function Wizard() {
       </>
     )
 
-  const all = founder.name.trim() ? [{ name: founder.name.trim(), encryptionKey: 'later' }, ...n.members] : n.members
   return (
     <>
       <Title crumb={<Link href="/networks">Networks</Link>}>Create a network</Title>
@@ -237,6 +252,14 @@ export function Wizard() {
             </Panel>
           </form>
           <Others n={n} set={set} />
+          {isKeyless && (
+            <Notice tone="attention">
+              <p>No member has an encryption key, so no member can hold a recovery share.</p>
+              <Check value={!!n.allowOperatorShare} onChange={allowOperatorShare => set({ allowOperatorShare })}>
+                Give the operator the only share, with which it can read all data
+              </Check>
+            </Notice>
+          )}
           <FoundingMargins founders={all} ownConstitution={wantsOwnConstitution(n)} />
           <details className="panel more">
             <summary>More options: constitution, {virtual !== false && 'code, '}curve, backups, placement</summary>
