@@ -38,7 +38,7 @@ func (w *Watcher) ReadTrust(ctx context.Context, c *client.Client, o *plan.Obser
 	source := sourceOf(o)
 	source.unsignedKey = unsignedKey
 	if source != w.trust.readAt {
-		trust, err := readTrustTables(ctx, c, unsignedKey)
+		trust, err := w.readTrustTables(ctx, c, unsignedKey)
 		if err != nil {
 			return err
 		}
@@ -48,10 +48,14 @@ func (w *Watcher) ReadTrust(ctx context.Context, c *client.Client, o *plan.Obser
 	return nil
 }
 
-func readTrustTables(ctx context.Context, c *client.Client, unsignedKey string) (t plan.Trust, err error) {
+func (w *Watcher) readTrustTables(ctx context.Context, c *client.Client, unsignedKey string) (t plan.Trust, err error) {
 	members, err := c.Members(ctx)
 	if err != nil {
 		return t, err
+	}
+	// A proposal that sets the operator again, as to take its share away, leaves it inactive. ReadMembers must see that.
+	if slices.ContainsFunc(members, func(m client.MemberInfo) bool { return m.ID == w.op.ID() && m.Status != string(tables.MemberActive) }) {
+		w.operatorActive = false
 	}
 	t.OperatorVisible = slices.ContainsFunc(members, func(m client.MemberInfo) bool { return tables.IsVisibleOperator(m.Data) })
 	t.NoMembers = len(operatorsOf(members)) == len(members)
