@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strconv"
 
 	"github.com/spf13/cobra"
@@ -102,11 +103,19 @@ func (f *thresholdFlag) plan(ctx context.Context, c *cobra.Command, cl *client.C
 	if len(actions) == 1 && report.After != nil && report.After.Threshold > state.Threshold {
 		c.PrintErrf("When the member joins, the recovery threshold rises from %d to %d. To leave it, pass --recovery-threshold keep.\n", state.Threshold, report.After.Threshold)
 	}
-	return actions, f.review(c, report)
+	return actions, f.review(c, report, isActive(state, action))
+}
+
+// isActive reports whether an action sets a member who is active already, as when a script runs twice.
+func isActive(state margins.State, action client.Action) bool {
+	args, _ := action.Args.(map[string]any)
+	cert, _ := args["cert"].(string)
+	id, _, err := client.MemberOf([]byte(cert))
+	return err == nil && slices.ContainsFunc(state.Members, func(m margins.Member) bool { return m.ID == id && m.Active })
 }
 
 // review shows the margins, and returns an error if nothing should be proposed.
-func (f *thresholdFlag) review(c *cobra.Command, report margins.Report) error {
+func (f *thresholdFlag) review(c *cobra.Command, report margins.Report, setsActiveMember bool) error {
 	advice := ""
 	if report.Fit > 0 {
 		advice = fmt.Sprintf("--recovery-threshold auto changes the recovery threshold from %d to %d in the same proposal", report.Now.Threshold, report.Fit)
@@ -122,7 +131,10 @@ func (f *thresholdFlag) review(c *cobra.Command, report margins.Report) error {
 	if advice != "" && f.text == "" {
 		c.PrintErrln("note: " + advice)
 	}
-	if len(report.Warnings) == len(report.Standing) { // the change makes no danger worse
+	if setsActiveMember {
+		command.Warn(f.env, "this is an active member already. The proposal replaces its data and its encryption key, and it cannot vote until it has activated again")
+	}
+	if !setsActiveMember && len(report.Warnings) == len(report.Standing) { // the change makes no danger worse
 		return nil
 	}
 	return command.ConfirmWarning(f.env, c, "Propose it anyway?")
