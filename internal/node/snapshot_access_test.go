@@ -5,6 +5,7 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -99,4 +100,34 @@ func TestNoNodeIsToldToRelyOnADamagedSnapshot(t *testing.T) {
 	if a.status != 403 || !strings.Contains(a.body, "member's certificate") || a.header.Get(join.DigestHeader) != "" {
 		t.Errorf("got %d %.100q with %v, want 403 without a digest", a.status, a.body, a.header)
 	}
+}
+
+// A vote can take days. Meanwhile others read newer snapshots, and max_snapshots spares only a few for its readers.
+func TestSnapshotOfAWaitingNodeOutlastsThoseThatOthersRead(t *testing.T) {
+	t.Parallel()
+	s := startNodes(t, 1, func(cfg object) { set(cfg, 1, "files_cleanup", "max_snapshots") })
+	primary := s.primary()
+	s.put(primary, 1, "one")
+	chosen := s.newSnapshot()
+	joining := s.join(nil)
+	s.status(s.nodeID(joining), tables.NodePending)
+
+	var read []string
+	for range 5 {
+		name := s.newSnapshot()
+		s.request(primary, "HEAD", "/node/snapshot/"+name, "")
+		read = append(read, name)
+	}
+	s.poll("the cleanup to pass the first snapshot that a stranger has read", func() error {
+		if slices.Contains(s.committed(primary), read[0]) {
+			return errRetry
+		}
+		return nil
+	})
+	left := s.committed(primary)
+	if !slices.Contains(left, chosen) {
+		t.Fatalf("the primary has the snapshots %v, want %s too", left, chosen)
+	}
+	s.trust(joining)
+	s.shows(joining, 1, "one")
 }

@@ -27,7 +27,6 @@ func (s *StartSnapshot) chooseWithheld(ctx context.Context, w *join.WithheldErro
 	s.withheld = w
 	s.Seqno = w.Name.SeqNo
 	s.Digest = w.Digest
-	s.kept = time.Now()
 	s.Log.Info(ctx, "Joining from snapshot, which follows after the vote", slog.String("url", w.URL), slog.Uint64("seqno", uint64(s.Seqno)))
 }
 

@@ -96,9 +96,11 @@ func (j *Joiner) Join(ctx context.Context) error {
 			waiting = true
 			j.Log.Info(ctx, fmt.Sprintf("Node %s is waiting for votes of members to be trusted", j.ID.Node))
 		}
-		err = j.initial.KeepWithheld(ctx, client)
-		if err != nil {
-			return err
+		if waiting { // the service spares a snapshot only for a node that it knows
+			err = j.initial.KeepWithheld(ctx, client)
+			if err != nil {
+				return err
+			}
 		}
 		pause = backoff.Next(pause, join.FirstRetry, j.Config.Command.Join.RetryTimeout)
 		if ctxtime.Sleep(ctx, pause) != nil {
