@@ -16,6 +16,7 @@ import (
 	"testing"
 	"time"
 
+	"synod/internal/crypto/identity"
 	"synod/internal/managed/azure"
 )
 
@@ -262,20 +263,30 @@ func TestFounderKeyIsOnlyAMember(t *testing.T) {
 	}
 }
 
+// The service is not open, so the server does not know its members.
 func TestOperatorAsksWhoHasAccessOnlyForMembers(t *testing.T) {
 	s := newService(t, func(w http.ResponseWriter, _ *http.Request) { _, _ = w.Write([]byte("as anybody")) })
 	owner := s.signIn()
-	for _, test := range []struct{ role, path, want string }{
-		{"member", "founding?rows=access", "as the operator"},
-		{"member", "ledger_chunks?rows=access", "as anybody"},
-		{"reader", "founding?rows=access", "as anybody"},
+	for _, test := range []struct {
+		role, path, want string
+		isAdmitted       bool
+	}{
+		{"member", "founding?rows=access", "as the operator", true},
+		{"member", "founding?rows=access", "as anybody", false},
+		{"member", "ledger_chunks?rows=access", "as anybody", true},
+		{"reader", "founding?rows=access", "as anybody", true},
 	} {
+		key := newBrowserKey(t)
+		if test.isAdmitted {
+			block, _ := pem.Decode([]byte(key.certificate))
+			s.members = map[string]bool{string(identity.MemberIDOf(block.Bytes)): true}
+		}
 		secret, _ := s.invite(owner, `{"name":"Contoso","role":"`+test.role+`"}`)
-		in := map[string]any{"invitation": secret, "member": newBrowserKey(t).prove(t, s.url, s.challenge())}
+		in := map[string]any{"invitation": secret, "member": key.prove(t, s.url, s.challenge())}
 		resp, _ := s.ask("POST", "/portal/v1/session", body(t, in), "Origin", s.url, "Content-Type", "application/json")
 		got := s.want(http.StatusOK, "GET", "/portal/v1/networks/net-1/node/primary/node/"+test.path, "", "Cookie", cookieOf(resp))
-		if got != test.want {
-			t.Errorf("%s for a %s: asked %s, want %s", test.path, test.role, got, test.want)
+		if !strings.Contains(got, test.want) {
+			t.Errorf("%+v: got %s", test, got)
 		}
 	}
 }

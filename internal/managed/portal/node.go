@@ -3,6 +3,7 @@ package portal
 import (
 	"cmp"
 	"context"
+	"encoding/json"
 	"errors"
 	"io"
 	"net/http"
@@ -16,7 +17,6 @@ import (
 	"synod/internal/base/holders"
 	"synod/internal/base/oldest"
 	"synod/internal/managed/model"
-	"synod/internal/store/tables"
 )
 
 // The way through to the nodes.
@@ -85,9 +85,6 @@ func (p *Portal) holdersFor(r *http.Request, n model.Network, path string) []byt
 		return nil
 	}
 	refusal := p.allow(r.Context(), model.Govern, actionGovern, n.ID.ResourceID())
-	if n.Status.ServiceStatus == string(tables.ServiceOpen) { // before that, the server may not know the members of a restored network
-		refusal = p.c.ARM.AllowData(r.Context(), sessionIn(r.Context()).who, actionRead, n)
-	}
 	address, err := addressOf(n, r.PathValue("which"))
 	if refusal != nil || err != nil {
 		return nil
@@ -96,7 +93,23 @@ func (p *Portal) holdersFor(r *http.Request, n model.Network, path string) []byt
 	if err != nil {
 		return nil
 	}
+	who := sessionIn(r.Context()).who
+	refusal = p.c.ARM.AllowData(r.Context(), who, actionRead, n)
+	// Before a restored network is open, only its nodes know its members.
+	if refusal != nil && !listsMember(body, model.MemberIDOf(who.Name)) {
+		return nil
+	}
 	return body
+}
+
+// listsMember reports whether a node's list of holders has a member.
+func listsMember(body []byte, id string) bool {
+	var answer struct {
+		Holders holders.List `json:"holders"`
+	}
+	err := json.Unmarshal(body, &answer)
+	_, isListed := answer.Holders.Members[id]
+	return err == nil && isListed
 }
 
 // passSigned passes what a member has signed, for those who may bring it.

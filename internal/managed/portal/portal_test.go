@@ -4,6 +4,7 @@ import (
 	"bufio"
 	"context"
 	"crypto/x509"
+	"encoding/json"
 	"encoding/pem"
 	"io"
 	"log/slog"
@@ -17,6 +18,7 @@ import (
 
 	_ "modernc.org/sqlite" // the store's driver
 
+	"synod/internal/base/holders"
 	"synod/internal/managed/alerts"
 	"synod/internal/managed/azure"
 	"synod/internal/managed/backup"
@@ -24,6 +26,7 @@ import (
 	"synod/internal/managed/model"
 	"synod/internal/managed/notify"
 	"synod/internal/managed/portal"
+	"synod/internal/store/founding"
 )
 
 const token = "the-development-token"
@@ -40,6 +43,7 @@ type service struct {
 	reads  atomic.Int64 // times that the ledger's files were listed
 	unread error        // why they cannot be
 
+	members     map[string]bool   // those that the node lists
 	certificate *x509.Certificate // of the portal's server
 }
 
@@ -72,7 +76,7 @@ func newService(t *testing.T, node http.HandlerFunc) *service {
 		},
 	}
 	s.config.AskNode = func(context.Context, model.Network, string, string) ([]byte, error) {
-		return []byte("as the operator"), nil
+		return json.Marshal(founding.Answer{Holders: &holders.List{Members: s.members, Users: []string{"as the operator"}}})
 	}
 	files := t.TempDir()
 	if s.config.Notifier, err = notify.New(t.Context(), notify.Options{Document: store.Document("notifications"), Log: s.config.Logger}); err != nil {
