@@ -5,6 +5,7 @@ import (
 	"crypto/x509"
 	"net/http"
 	"os"
+	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
@@ -12,9 +13,11 @@ import (
 	"synod/app"
 	"synod/client"
 	"synod/constitutions"
+	"synod/internal/cli/command"
 	"synod/internal/lab/testkit"
 	"synod/internal/ledgerapp"
 	"synod/internal/ledgerapp/wire"
+	"synod/internal/member/pemfile"
 )
 
 const ledgerRoute = "/app/transactions/current?api-version=" + wire.APIVersion
@@ -246,4 +249,30 @@ func TestOnlyMembersAndKeepersSeeTheUsersOfALedger(t *testing.T) {
 	s.until("^ready", "k1")
 	s.does("m0", "entry user add reader_cert.pem --role Reader --as m0 --state none")
 	s.until("^blocked.*--lift role:Reader:"+reader, "k1")
+}
+
+func TestStatusAsksForAPassphraseOnlyWithAKeyOnItsCommandLine(t *testing.T) {
+	s := newLedgerWithUsers(t, "virtual")
+	s.does("m1", "proposal create --vote --action trigger_snapshot --as m1")
+	s.does("m1", "status --as m1")
+	s.does("m0", "entry user remove reader_cert.pem --as m0 --state none")
+	s.env = map[string]string{"XDG_STATE_HOME": testkit.Must(filepath.Abs("home-m1"))}
+	s.run(0, "context create bank --policy trust.json --as m1 --url "+s.urls[0], "")
+	plain := testkit.Must(os.ReadFile("m1_privk.pem"))
+	s.must(os.WriteFile("m1_privk.pem", []byte(testkit.Must(pemfile.Encrypt(string(plain), []byte("a long passphrase")))), 0o600))
+
+	for _, test := range []struct {
+		line       string
+		asks, gaps bool
+	}{{"status", false, true}, {"status --as m1", true, false}, {"status", false, false}} {
+		var out strings.Builder
+		getenv := func(name string) string { return s.env[name] }
+		env := command.Env{Stdin: strings.NewReader("a long passphrase\n"), Stdout: &out, Stderr: &out, Getenv: getenv, AssumeTerminal: true}
+		code := Run(t.Context(), env, strings.Fields(test.line))
+		asks := strings.Contains(out.String(), "Enter the passphrase")
+		gaps := strings.Contains(out.String(), "synod status --as m1")
+		if code != 0 || asks != test.asks || gaps != test.gaps {
+			t.Errorf("synod %s has exit code %d. Want a question: %t, and advice to name the key: %t\n%s", test.line, code, test.asks, test.gaps, &out)
+		}
+	}
 }

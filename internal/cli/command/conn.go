@@ -62,7 +62,7 @@ func NewConn(env *Env, c *cobra.Command) *Conn {
 	f.BoolVar(&n.AllowExpired, "allow-expired", false, "accept expired certificates, to renew them")
 	f.DurationVar(&n.Timeout, "timeout", DefaultTimeout, "time limit; signed governance requests have "+fmt.Sprint(client.GovernanceTimeout))
 	c.PreRunE = func(cmd *cobra.Command, _ []string) error {
-		ctx := state.WithCredential(cmd.Context(), env.credentialOf(cmd))
+		ctx := state.WithCredential(cmd.Context(), n.credentialOf(env, cmd))
 		cmd.SetContext(context.WithValue(ctx, connKey{}, n))
 		return n.Resolve()
 	}

@@ -45,13 +45,22 @@ func warnOfBoundShares(ctx context.Context, env *Env, cl *client.Client) {
 	}
 }
 
-// credentialOf returns the first key of a command's --as.
-func (e *Env) credentialOf(cmd *cobra.Command) state.Credential {
+// credentialOf returns the first key of a command's --as. A command that signs nothing asks for a passphrase, or runs a
+// key helper, only if the user has named the key on the command line.
+func (n *Conn) credentialOf(env *Env, cmd *cobra.Command) state.Credential {
 	return func() ([]client.Option, error) {
 		as := cmd.Flags().Lookup("as")
 		if as == nil || len(valuesOf(as)) == 0 {
 			return nil, errors.New("the command names no key")
 		}
-		return e.Keys().ClientCertificate(valuesOf(as)[0])
+		key, err := env.Keys().Open(valuesOf(as)[0])
+		if err != nil {
+			return nil, err
+		}
+		if n.SignsNothing && !as.Changed && !key.IsInTheClear() {
+			return nil, errors.New("the context's key is locked")
+		}
+		option, err := key.ClientCertificate()
+		return []client.Option{option}, err
 	}
 }

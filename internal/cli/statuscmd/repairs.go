@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"synod/client"
+	"synod/internal/base/hint"
 	"synod/internal/consortium/recovery"
 	"synod/internal/consortium/todo"
 	"synod/internal/store/tables"
@@ -45,6 +46,20 @@ func (s *survey) readBans() error {
 		})
 	}
 	return nil
+}
+
+// checkUsersSeen fails if a node has withheld a change of a ledger's users, because the member's key was locked. This
+// machine would not know a removal that a restore undoes.
+func (s *survey) checkUsersSeen() error {
+	key, err := client.ServiceIDOf(s.client.ServiceCertificate())
+	if err != nil || !s.isLocked {
+		return err
+	}
+	seen, _ := s.env.State().Baseline(key) // readUndone reports a damaged file
+	if seen.Access == nil || seen.Access.Holders == nil || !seen.Access.Holders.Withheld {
+		return nil
+	}
+	return errors.New("nodes show them only to a member's key. To unlock yours, run: synod status --as " + hint.Quote(s.report.You[0].Name))
 }
 
 // offer says that a proposal with one of some actions would end a warning.

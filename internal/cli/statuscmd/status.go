@@ -36,7 +36,8 @@ Where they apply, the command also shows:
     hosts can read the data
 
 The tasks are those of the context's members, or of the members in --as. The
-command signs nothing, and needs no passphrase.
+command signs nothing, and needs no passphrase. Only with --as may it ask for one,
+after a ledger's users have changed: nodes show them only to a member's key.
 
 Exit code 0: the service is open, and a majority of its nodes has just confirmed
 the primary. 1: that is not so, or not known. 3: the service is not the one that
@@ -53,6 +54,7 @@ type survey struct {
 
 	showsNews bool              // else they stay for the next call
 	own       *x509.Certificate // of the user's first key, or nil
+	isLocked  bool              // that key needs a passphrase or a key helper
 
 	client *client.Client
 	known  *todo.Input  // what the list of tasks is made from
@@ -183,6 +185,7 @@ func (s *survey) askService(parent context.Context) error {
 	defer stopLast()
 	s.note(aboutUndone, s.readUndone(last))
 	s.note("bans", s.readBans())
+	s.note("the ledger's users", s.checkUsersSeen())
 	return err
 }
 

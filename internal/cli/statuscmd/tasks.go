@@ -1,7 +1,6 @@
 package statuscmd
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"net/http"
@@ -69,7 +68,10 @@ func (s *survey) readKeys() {
 		if s.env.KeyPath(contexts.KeyName(name)) == name {
 			name = contexts.KeyName(name)
 		}
-		s.own = cmp.Or(s.own, key.Certificate)
+		if s.own == nil {
+			s.own = key.Certificate
+			s.isLocked = !key.IsInTheClear()
+		}
 		s.report.You = append(s.report.You, person{Name: name, ID: key.ID(), key: trusted.Fingerprint(key.Certificate)})
 	}
 }

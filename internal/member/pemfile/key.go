@@ -13,6 +13,7 @@ import (
 	"synod/client"
 	"synod/internal/base/hint"
 	"synod/internal/base/redact"
+	"synod/internal/crypto/anykey"
 	"synod/internal/crypto/identity"
 	"synod/internal/store/keyfile"
 )
@@ -73,6 +74,13 @@ func (k *Key) Private() (crypto.Signer, error) {
 		return nil, fmt.Errorf("read private key: %w", err)
 	}
 	return key, nil
+}
+
+// IsInTheClear reports whether Private needs neither a passphrase nor a key helper.
+func (k *Key) IsInTheClear() bool {
+	text, _ := k.ring.read(k.files.Key) // a missing file has no key
+	_, err := anykey.Private(text)
+	return err == nil
 }
 
 // ClientCertificate returns the option with which a client shows the certificate in TLS.
