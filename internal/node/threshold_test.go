@@ -106,6 +106,37 @@ func TestThresholdRisesWithEachNewShareHolder(t *testing.T) {
 	}
 }
 
+// A holder who is set again, as for a new encryption key, is not active until it has joined again.
+func TestThresholdRisesWhoeverActivatesFirst(t *testing.T) {
+	tier.Check(t)
+	t.Parallel()
+	g := foundAlone(t, constitutions.Default(), false)
+	g.open()
+	g.pass(g.admission(0), g.admission(1))
+	g.activate(1)
+	g.wantThreshold(1)
+	g.activate(0)
+	g.wantThreshold(2)
+	g.wantReadersTrue(t)
+	g.wantNoFindings(t)
+}
+
+func TestAuditAcceptsANewHolderWhoGetsNoShareYet(t *testing.T) {
+	tier.Check(t)
+	t.Parallel()
+	g := foundAlone(t, constitutions.Default(), false)
+	g.open()
+	g.pass(g.admission(1))
+	g.activate(1)
+	g.pass(g.admission(0), g.admission(1), g.admission(2))
+	g.activate(2) // alone, it is too few for the threshold
+	g.activate(0)
+	g.activate(1)
+	g.wantThreshold(2)
+	g.wantReadersTrue(t)
+	g.wantNoFindings(t)
+}
+
 func TestThresholdRisesAtTheOpening(t *testing.T) {
 	tier.Check(t)
 	t.Parallel()

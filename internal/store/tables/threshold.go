@@ -17,15 +17,25 @@ func FittingThreshold(participants int) int { return min(participants/2+1, Thres
 //
 // A constitution cannot do this in an admission, because a threshold must not count on a member who may never
 // activate. Constitutions of CCF and of earlier releases write no such rows, so their threshold stays.
+//
+// A participant who is not active cannot be counted yet, so it gets a row. Otherwise a new holder who activates
+// before a member that was set again would leave the threshold too low for good.
 func CountNewHolders(tx Writer) (raised bool, err error) {
-	var joined [][]byte
+	var joined, awaited [][]byte
 	participants := 0
 	err = EachJSON(tx, Members, func(id string, m MemberInfo) bool {
 		key := []byte(id)
-		if m.Status != MemberActive || !tx.Has(MemberEncryptionKeys, key) {
+		if !tx.Has(MemberEncryptionKeys, key) {
 			return true
 		}
-		if m.RecoveryRole == "" || m.RecoveryRole == RecoveryParticipant {
+		isParticipant := m.RecoveryRole == "" || m.RecoveryRole == RecoveryParticipant
+		if m.Status != MemberActive {
+			if isParticipant && !tx.Has(NewShareHolders, key) {
+				awaited = append(awaited, key)
+			}
+			return true
+		}
+		if isParticipant {
 			participants++
 		}
 		if tx.Has(NewShareHolders, key) {
@@ -38,6 +48,10 @@ func CountNewHolders(tx Writer) (raised bool, err error) {
 	}
 	if err != nil {
 		return false, err
+	}
+	admission, _ := tx.Get(NewShareHolders, joined[0])
+	for _, key := range awaited {
+		tx.Put(NewShareHolders, key, admission)
 	}
 	for _, key := range joined {
 		tx.Delete(NewShareHolders, key)

@@ -104,16 +104,18 @@ func (t *transaction) ack(id synod.MemberID, before, after tables.MemberAck) {
 		if err := setField(tx, tables.Members, []byte(id), "status", tables.MemberActive); err != nil {
 			return err
 		}
-		// The node decides which members take part in recovery.
-		if _, ok := t.unitValue(tables.Shares); !ok || !t.mayReshare(id) {
+		if !t.mayReshare(id) {
 			return nil
 		}
 		raised, err := t.countNewHolders(tx)
+		_, hasShares := t.unitValue(tables.Shares)
 		switch {
 		case err != nil:
 			return err
 		case raised:
 			return fx.rekey(tx)
+		case !hasShares: // the node decides which members take part in recovery, and whether they are enough
+			return nil
 		}
 		return fx.shares(tx)
 	})
