@@ -38,7 +38,7 @@ func ShowCheckCodes(ctx context.Context, env *command.Env, w io.Writer, read tal
 	}
 }
 
-// warnOfOtherUsers tells voters if a replacement touches a user that does not have the old key, or changes a user's data.
+// warnOfOtherUsers tells voters if a replacement touches a user or an ID that does not have the old key, or changes a user's data.
 func warnOfOtherUsers(ctx context.Context, w io.Writer, read tally.Reader, service replacement.Service, r *replacement.Replacement) {
 	old, isMember := service.Member(r.Old)
 	if !isMember || (r.User.Takes == "" && len(r.User.Removes) == 0) {
@@ -49,9 +49,11 @@ func warnOfOtherUsers(ctx context.Context, w io.Writer, read tally.Reader, servi
 		_, _ = fmt.Fprintf(w, "warning: cannot tell whether these users have the old key: %s\n", err)
 		return
 	}
+	isKnown := r.User.Takes == ""
 	for _, user := range users {
 		row := []byte(user.Certificate)
 		isNamed := func(name string) bool { return name == user.ID || userkeys.Admits(row, name) }
+		isKnown = isKnown || isNamed(r.User.Takes)
 		var stored struct {
 			Data any `json:"user_data"`
 		}
@@ -63,6 +65,9 @@ func warnOfOtherUsers(ctx context.Context, w io.Writer, read tally.Reader, servi
 		case isNamed(r.User.Takes) && !reflect.DeepEqual(stored.Data, r.User.Data):
 			_, _ = fmt.Fprintf(w, "warning: this proposal also changes the data of user %.12s\n", printable.OneLine(user.ID))
 		}
+	}
+	if !isKnown {
+		_, _ = fmt.Fprintf(w, "warning: %.12s is no user now, and the new key would get all that an application has stored for that ID\n", printable.OneLine(r.User.Takes))
 	}
 }
 
