@@ -92,7 +92,7 @@ func callerOf(c *app.Context) (u user, err error) {
 		return u, unauthenticated("A recovery has brought the user %s back, and members are voting on its removal.", id)
 	case len(u.Roles) == 0:
 		return u, unauthenticated("%s is no user of this ledger. Ask an administrator to give this ID a role.", id)
-	case c.Caller.JWT == nil && holders.HasEnded(c.Tx(), id, c.Caller.Cert):
+	case c.Caller.JWT == nil && hasEnded(c.Tx(), id, c.Caller.Cert):
 		return u, unauthenticated("Members have removed or replaced the key of the user %s. Use the new key, or ask an administrator for a role.", id)
 	case c.Caller.JWT != nil && u.Tenant != "" && !strings.EqualFold(u.Tenant, tenant):
 		return u, unauthenticated("The token is of the tenant %.80q, and the user %s of another one.", tenant, id)

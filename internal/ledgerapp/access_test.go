@@ -1,6 +1,8 @@
 package ledgerapp
 
 import (
+	"crypto/x509"
+	"encoding/pem"
 	"net/url"
 	"strings"
 	"testing"
@@ -8,6 +10,7 @@ import (
 	"synod"
 	"synod/app"
 	"synod/app/apptest"
+	"synod/internal/base/sha256hex"
 	"synod/internal/ledgerapp/wire"
 )
 
@@ -72,6 +75,36 @@ func TestCustomRoles(t *testing.T) {
 	f.admin.Put(old, sensor).Expect(200)
 	guest.Post("/transactions"+v, body{"contents": "x"}).Expect(401)
 	f.admin.Delete("/roles" + v + "&roleName=sensor").Expect(204)
+}
+
+// endKey does what a node does when members remove the key of a user, under another of its certificates.
+func (f fixture) endKey(name string) {
+	f.Write(func(tx app.Tx) {
+		row, _ := tx.Get("public:ccf.gov.users.certs", []byte(f.ID(name)))
+		block, _ := pem.Decode(row)
+		cert, err := x509.ParseCertificate(block.Bytes)
+		if err != nil {
+			f.t.Error(err)
+			return
+		}
+		tx.Put("public:ccf.gov.synod.ended_keys", []byte(sha256hex.Sum(cert.RawSubjectPublicKeyInfo)), []byte("true"))
+	})
+}
+
+func TestDeletingARoleLetsNoEndedKeyIn(t *testing.T) {
+	f := start(t, wire.Private)
+	guest, user := f.As("guest"), "/ledgerUsers/"+f.id("guest")+v
+	f.admin.Put("/roles"+v, `{"roles":[{"roleName":"a"},{"roleName":"b"},{"roleName":"c"}]}`).Expect(200)
+	f.admin.Patch(user, `{"assignedRoles":["Reader","a","b","c"]}`).Expect(200)
+	f.endKey("guest")
+	for _, role := range []string{"a", "b"} {
+		f.admin.Delete("/roles" + v + "&roleName=" + role).Expect(204)
+		guest.Get("/collections" + v).Expect(401)
+	}
+	f.admin.Patch(user, `{"assignedRoles":["Reader","c"]}`).Expect(200)
+	guest.Get("/collections" + v).Expect(200)
+	f.admin.Delete("/roles" + v + "&roleName=c").Expect(204)
+	guest.Get("/collections" + v).Expect(200)
 }
 
 func TestTokensNeedIssuerAudienceAndTenant(t *testing.T) {

@@ -145,6 +145,7 @@ func deleteRole(c *app.Context, in roleName) (none app.None, err error) {
 		return true
 	})
 	for _, u := range holders {
+		keepGivenAt(c.Tx(), u.id)
 		err = cmp.Or(err, assign(c.Tx(), u, slices.DeleteFunc(slices.Clone(u.Roles), func(name string) bool { return name == in.Name })))
 	}
 	if in.Version < echoVersion {

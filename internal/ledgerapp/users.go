@@ -82,6 +82,9 @@ func assign(tx app.Tx, u user, names []string) error {
 	if len(names) == 0 {
 		tx.Delete(validityMap, []byte(u.id))
 	}
+	if len(names) == 0 && tx.Has(givenMap, []byte(u.id)) {
+		tx.Delete(givenMap, []byte(u.id))
+	}
 	if len(names) == 0 && !tx.Has(granted.Name(), []byte(u.id)) {
 		return assigned.Delete(tx, u.id)
 	}
@@ -154,7 +157,8 @@ func (f userForm) get(c *app.Context, in userPath) (wire.User, error) {
 	if err != nil {
 		return wire.User{}, err
 	}
-	if len(u.Roles) == 0 {
+	key := c.Request.Header.Get(wire.KeyHeader)
+	if len(u.Roles) == 0 || (key != "" && holders.EndedSince(c.Tx(), key, givenAt(c.Tx(), u.id))) {
 		return wire.User{}, synod.Errorf(404, synod.CodeResourceNotFound, "%s is no user of this ledger.", u.id)
 	}
 	return f.show(u), nil

@@ -1,10 +1,6 @@
 package holders
 
-import (
-	"crypto/x509"
-
-	"synod/internal/base/sha256hex"
-)
+import "synod"
 
 // Sizes is a transaction.
 type Sizes interface {
@@ -12,16 +8,11 @@ type Sizes interface {
 	Len(table string) int
 }
 
-// HasEnded reports whether members have removed a certificate's key since the ledger's user id got its roles.
-func HasEnded(tx Sizes, id string, der []byte) bool {
-	if tx.Len(endedKeys) == 0 {
-		return false
-	}
-	cert, err := x509.ParseCertificate(der)
-	if err != nil {
-		return true
-	}
-	ended, found := tx.VersionOfPreviousWrite(endedKeys, []byte(sha256hex.Sum(cert.RawSubjectPublicKeyInfo)))
-	_, given := LaterRow(tx, []byte(id))
-	return found && ended >= given
+// AnyEnded reports whether members have ever ended a key.
+func AnyEnded(tx Sizes) bool { return tx.Len(endedKeys) > 0 }
+
+// EndedSince reports whether members have ended a key in a transaction, or after it. key is its SHA-256 in hex.
+func EndedSince(tx Versions, key string, since synod.SeqNo) bool {
+	ended, found := tx.VersionOfPreviousWrite(endedKeys, []byte(key))
+	return found && ended >= since
 }

@@ -17,6 +17,7 @@ import (
 	"synod/internal/ledgerapp/wire"
 	"synod/internal/store/keyfile"
 	"synod/internal/store/tables"
+	"synod/internal/store/userkeys"
 )
 
 func ledgerUserPath(cert *x509.Certificate) string {
@@ -43,13 +44,20 @@ func (h *handover) dialAs(name string, cert *x509.Certificate) (*client.Client, 
 	return client.Dial(h.service.URL(), opts...)
 }
 
-// ledgerRoles returns the roles of a certificate. There are none if it, or the caller's, is expired or unknown.
+// ledgerRoles returns the roles of a certificate. There are none if it, or the caller's, is expired or unknown,
+// or if members have ended its key: a renewal would let that key in again.
 func ledgerRoles(ctx context.Context, caller *client.Client, cert *x509.Certificate) ([]string, error) {
-	var user wire.User
-	_, err := caller.Get(ctx, ledgerUserPath(cert), &user)
+	header := http.Header{}
+	header.Set(wire.KeyHeader, userkeys.KeyID(cert))
+	resp, err := caller.Do(ctx, client.Request{Path: ledgerUserPath(cert), Header: header})
 	if synod.HasStatus(err, http.StatusUnauthorized) || synod.HasStatus(err, http.StatusNotFound) {
 		return nil, nil
 	}
+	if err != nil {
+		return nil, err
+	}
+	var user wire.User
+	err = json.Unmarshal(resp.Body, &user)
 	return user.AssignedRoles, err
 }
 

@@ -26,6 +26,10 @@ const (
 	AssignedMap = holders.Assigned // by administrators: […]
 )
 
+// KeyHeader tells a ledger, which knows only fingerprints, the key of the user that a GET asks for: its SHA-256 in hex.
+// It is no parameter, because earlier releases refuse unknown ones.
+const KeyHeader = "x-synod-user-key"
+
 // BuiltInRole returns the usual spelling of a built-in role, whose case does not matter.
 func BuiltInRole(name string) (string, bool) {
 	for _, role := range []string{Reader, Contributor, Administrator} {
