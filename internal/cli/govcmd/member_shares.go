@@ -56,6 +56,7 @@ Exit code 6: the proposal needs more votes.`,
 	c.Flags().StringArrayVar(&t.as, "as", nil, propose.AsHelp+"; may be repeated to cast several votes")
 	c.Flags().StringVar(&t.encryptionKey, "encryption-key", "", "`file` with the member's private encryption key (default: the one beside the certificate)")
 	propose.AddReasonFlags(c)
+	command.AddYes(c)
 	c.RunE = func(*cobra.Command, []string) error { return t.run() }
 	return c
 }
@@ -114,6 +115,10 @@ func (t *takeShares) nextStep(ctx context.Context, cl *client.Client) (actions [
 	case len(handover.Operators) == 0:
 		return nil, "", errors.New("there is nothing to propose: no operator member holds a recovery share")
 	case slices.Contains(handover.Keyless, key.ID()):
+		err = t.confirmLossOfVote(ctx, cl, listed)
+		if err != nil {
+			return nil, "", err
+		}
 		args := setAgain(key.CertificatePEM(), byID[key.ID()])
 		args["encryption_pub_key"], err = t.ownEncryptionKey(key)
 		outcome = "to get your share, join again with synod member activate --as " + hint.Quote(t.as[0])
@@ -127,6 +132,22 @@ func (t *takeShares) nextStep(ctx context.Context, cl *client.Client) (actions [
 		actions = append(actions, client.Action{Name: "set_member", Args: setAgain(byID[id].Certificate, byID[id])})
 	}
 	return append(actions, rekey), "only members get recovery shares from now on", nil
+}
+
+// confirmLossOfVote asks if the rules do not count a member between its proposal and its new activation. The other
+// members, or a single one, could then remove it.
+func (t *takeShares) confirmLossOfVote(ctx context.Context, cl *client.Client, members []tally.Member) error {
+	state, err := margins.Read(ctx, cl.Governance)
+	if err != nil {
+		return err
+	}
+	others := slices.DeleteFunc(slices.Clone(members), func(m tally.Member) bool { return tables.IsOperator(m.Data) })
+	if state.Rules.KeepsVoters || len(others) < 2 {
+		return nil
+	}
+	command.Warn(t.env, "once the proposal has passed, the other members decide without you until you have activated again. "+
+		"In a managed network, new rules prevent that: first run synod constitution upgrade")
+	return command.ConfirmWarning(t.env, t.cmd, "Propose it anyway?")
 }
 
 // setAgain returns the arguments of a set_member that keeps a member's data, and gives it no encryption key.

@@ -113,6 +113,9 @@ func (c *change) setMember(args arguments) {
 		// A member that is set again has to activate again.
 		was = c.Members[i]
 		m.Founder = was.Founder && !was.Active
+		if was.Active && c.Rules.KeepsVoters {
+			m.Founder = c.hasVote(was)
+		}
 		c.Members[i] = m
 	}
 	if c.Rules.RaisesThreshold {

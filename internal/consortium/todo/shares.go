@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"synod"
+	"synod/internal/consortium/rules"
 	"synod/internal/consortium/tally"
 	"synod/internal/crypto/identity"
 	"synod/internal/store/tables"
@@ -51,6 +52,9 @@ func (in *Input) withHandover(tasks []Task) []Task {
 	h := HandoverOf(in.Electorate.Members)
 	if len(h.Operators) == 0 {
 		return tasks
+	}
+	if in.Electorate.Rules.Voting == rules.Managed && !in.Electorate.Rules.KeepsVoters {
+		return tasks // the task for new rules comes first: under these, the first step suspends the member's vote
 	}
 	const why = "The operator holds a recovery share of the private data. "
 	isProposed := func(id synod.MemberID) bool {
