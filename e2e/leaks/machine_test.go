@@ -44,7 +44,7 @@ func (s *service) checkFiles() {
 		if !info.Mode().IsRegular() || (!isReadable && slices.Contains(hidden, s.public)) {
 			return nil
 		}
-		content, _ := os.ReadFile(path) // as above
+		content, _ := os.ReadFile(path) //nolint:gosec // the test's own directory; the error is as above
 		if !isReadable {
 			hidden = append(hidden, marksIn(content, []*mark{s.public})...)
 			return nil

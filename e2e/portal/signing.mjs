@@ -16,7 +16,7 @@ const synod = (...args) => execFileSync(binary, args, { cwd: dir, encoding: 'utf
 const file = name => readFileSync(join(dir, name), 'utf8')
 
 for (const name of ['alice', 'bob', 'carol', 'guest', 'other']) synod('member', 'keygen', '--name', name, '--enc-key')
-const founders = ['alice', 'bob', 'carol'].flatMap(n => ['--members', `{certificate:${n}_cert.pem,identifier:${n}}`])
+const founders = ['alice', 'bob', 'carol'].flatMap(n => ['--members', `{certificate:${n}_cert.pem,encryptionkey:${n}_enc_pubk.pem,identifier:${n}}`])
 synod('network', 'create', 'bank', '--node-count', '1', '--app-type', 'customImage', '--data', data, ...founders)
 const url = JSON.parse(synod('network', 'show', 'bank', '--data', data, '-o', 'json')).properties.appUri
 synod('identity', 'get', '--url', url, '--out', 'service_cert.pem')

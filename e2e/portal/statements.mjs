@@ -17,7 +17,7 @@ const write = (name, text) => writeFileSync(join(dir, name), text)
 
 const names = ['alice', 'bob', 'carol']
 for (const name of [...names, 'teller']) synod('member', 'keygen', '--name', name, '--enc-key')
-const founders = names.flatMap(n => ['--members', `{certificate:${n}_cert.pem,identifier:${n}}`])
+const founders = names.flatMap(n => ['--members', `{certificate:${n}_cert.pem,encryptionkey:${n}_enc_pubk.pem,identifier:${n}}`])
 synod('network', 'create', 'bank', '--node-count', '1', '--app-type', 'customImage', '--data', data, ...founders)
 const url = JSON.parse(synod('network', 'show', 'bank', '--data', data, '-o', 'json')).properties.appUri
 synod('identity', 'get', '--url', url, '--out', 'service_cert.pem')

@@ -21,8 +21,8 @@ func TestEachPartGetsItsDependencies(t *testing.T) {
 	}
 	// These are the parts' own state, which a new service does not have before it runs.
 	want := []string{
-		"client.Releases", "founder.first", "initial.Evidence", "initial.File", "loader.Evidence", "loader.File",
-		"peers.verifier", "recovery.Previous", "scrubber.pass", "sealer.dir", "snapshotter.settled",
+		"client.Releases", "founder.first", "initial.Evidence", "initial.File", "initial.withheld", "loader.Evidence", "loader.File",
+		"loader.withheld", "peers.verifier", "recovery.Previous", "scrubber.pass", "sealer.dir", "snapshotter.settled",
 	}
 	if got := n.NilFields(); !slices.Equal(got, want) {
 		t.Errorf("nil fields: got %q, want %q", got, want)

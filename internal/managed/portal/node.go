@@ -66,7 +66,7 @@ func (p *Portal) node(w http.ResponseWriter, r *http.Request) error {
 		list := p.holdersFor(r, n, path)
 		if list != nil {
 			w.Header().Set("Content-Type", "application/json")
-			_, _ = w.Write(list)
+			_, _ = w.Write(list) //nolint:gosec // it is sent as JSON, with nosniff
 			return nil
 		}
 		_, err := p.pass(w, r, n, client.Request{Method: r.Method, Path: "/" + path, Header: http.Header{}})

@@ -39,7 +39,7 @@ func testApp(n *fakeNode) *app.App {
 	a.Post("/look/panics", func(c *app.Context) error {
 		c.Tx().Get(table, []byte("a"))
 		var broken func()
-		broken()
+		broken() //nolint:govet // the handler must panic
 		return nil
 	})
 	a.Post("/look/outgrows", func(c *app.Context) error {
