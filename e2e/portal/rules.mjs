@@ -41,6 +41,8 @@ async function acceptOffer(alice, member) {
 
 // takeShares: Alice proposes her own share, and then the end of the operator's. Bob uses the command line.
 async function takeShares(alice, member) {
+  // Each proposal makes the node delete the decided ones, which the page may just have listed as open. The page skips them.
+  alice.expected.push(/status of 404 .*\/gov\/members\/proposals\/[0-9a-f]{64}/)
   const pass = async title => {
     await alice.go('Overview')
     await alice.link('Take over the shares').click()
