@@ -54,7 +54,7 @@ async function passUserOn(read: Reader, old: Member, certificate: string, action
   const refusal = isUser ? undefined : await checkNodesKeepIds(read).catch((e: Error) => e)
   const own = isUser || refusal ? [removeUser(first.userId)] : passId(first.userId, certificate, dataOfUser(first))
   actions.push(...own, ...others.map(u => removeUser(u.userId)))
-  if (refusal) throw new Error(`${refusal.message} Then run synod user add with --id ${first.userId}.`)
+  if (refusal) throw new Error(`${refusal.message} Then add the new key as a user with the ID ${first.userId}.`)
 }
 
 async function passRolesOn(read: Reader, old: Member, certificate: string, actions: Action[]): Promise<void> {
