@@ -103,6 +103,9 @@ func TestProposalsThatALeavingVoterAffectsEnd(t *testing.T) {
 			p := newVoters(t, constitutions.Managed("let row, dropProposals, dropProposalsOf; // an own file's names"), 3, 1)
 			want := map[string]tables.ProposalState{}
 			for ballots, state := range cases {
+				if name == "set_member" && ballots == "-n-" { // that voter still counts, so the proposal can pass
+					state = tables.ProposalOpen
+				}
 				want[p.voteOnSomething(ballots)] = state
 			}
 			p.pass(action(t, name, leave(p.voters[2])))

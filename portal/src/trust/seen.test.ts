@@ -169,7 +169,7 @@ const next = 'cd'.repeat(32)
 async function followToHardware(status: string): Promise<db.Pin> {
   const moved = { ...(await replaced(pin, next, pin.certificate)), trustFile: { ...pin.trustFile!, key: next } }
   await db.putPin(moved)
-  database.stores.keys!.rows = [{ key: 'member', value: { certificate: pin.certificate } }]
+  database.stores.keys!.rows = [{ key: 'member', value: { network: 'bank', certificate: pin.certificate } }]
   node = { ...honest, status, anchor: { service_key: next, hardware: true } }
   await noteLastState('bank').catch(e => expect(e.message).toMatch(/not committed/))
   return moved

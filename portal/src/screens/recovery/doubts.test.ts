@@ -51,11 +51,11 @@ test('a loss names the votes that came after the end of the ledger', async () =>
 test('a lost vote has the title of the proposal’s page', async () => {
   queries.setQueryData(partQuery('bank', 'constitution').queryKey, '/* @action pay\n{"title":"Pay"}\n*/\n')
   const claim = { cert: 'new', replaces: 'old' }
-  queries.setQueryData(['replacement', 'bank', claim, true], { found: { name: 'Carol' } })
   const replacement = [
     { name: 'set_member', args: claim },
     { name: 'remove_member', args: { member_id: 'old' } },
   ]
+  queries.setQueryData(['replacement', 'bank', replacement, true], { found: { name: 'Carol' } })
   await noteBallot('bank', 'cc', JSON.stringify({ actions: replacement }), {}, 'for', '2.31')
   await noteBallot('bank', 'cc', JSON.stringify({ actions: [{ name: 'pay' }] }), {}, 'for', '2.32')
   const shown = draw(7, ['loss'], await lostBallots({ service_key: 'cc', last: '2.30' }))
