@@ -44,6 +44,7 @@ func TestKeysThatShowAFileIsForHardware(t *testing.T) {
 		`"allow_virtual_nodes": true`:                                              "allow_virtual_nodes",
 		`"require_hardware": false, "snp_endorsements_servers": [{"type": "AMD"}]`: "",
 		// What CCF's tools write for a virtual node.
+		`"snp_endorsements_servers": [{"type": "THIM", "url": "$Fabric_NodeIPOrFQDN:2377"}]`:                             "",
 		`"snp_endorsements_servers": [], "snp_security_policy_file": "$UVM_SECURITY_CONTEXT_DIR/security-policy-base64"`: "",
 	} {
 		c := mustParse(t, strings.Replace(smallest, "{", `{"attestation": {`+keys+`},`, 1))

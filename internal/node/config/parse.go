@@ -101,17 +101,27 @@ func readConfig(f *fields, c *Config) {
 }
 
 // hardwareKey returns a key of attestation which shows that the file is for hardware, or "". CCF's tools write
-// the names of SEV-SNP's files on every platform, so those show nothing.
+// the names of SEV-SNP's files and one server on every platform, so those show nothing.
 func hardwareKey(f *fields) string {
 	if f.has("require_hardware") {
 		return ""
 	}
 	for _, key := range []string{"snp_endorsements_servers", "tdx_collateral_servers", "tdx_collateral_file", "require_revocation_lists", "allow_virtual_nodes"} {
-		if f.has(key) && !f.v.fields[key].empty() {
+		v := f.v.fields[key]
+		if v != nil && !v.empty() && !isDefaultServerOfCCF(v) {
 			return key
 		}
 	}
 	return ""
+}
+
+// isDefaultServerOfCCF reports whether a list has only the server of Azure's containers (CCF: tests/infra/e2e_args.py).
+func isDefaultServerOfCCF(servers *value) bool {
+	if len(servers.items) != 1 {
+		return false
+	}
+	address := servers.items[0].fields["url"]
+	return address != nil && address.text == "$Fabric_NodeIPOrFQDN:2377"
 }
 
 func readAttestation(f *fields, a *Attestation) {
