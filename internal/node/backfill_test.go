@@ -3,6 +3,7 @@ package node_test
 import (
 	"encoding/json"
 	"fmt"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -10,6 +11,8 @@ import (
 
 	"synod"
 	"synod/client"
+	"synod/examples/logging/logapp"
+	"synod/internal/lab/testkit"
 	"synod/internal/lab/testkit/tier"
 	"synod/internal/verify/ledgercheck"
 	"synod/receipt"
@@ -124,4 +127,36 @@ func TestNewNodeSaysThatItsHistoryIsNotReady(t *testing.T) {
 	}
 	restore()
 	wantRange(200, `"msg":"old"`)
+}
+
+// The ledger with the last signature had a gap. A node that joins brings the file from another disk.
+func TestRecoveredNodeFetchesWhatALaterNodeBrings(t *testing.T) {
+	tier.Check(t)
+	t.Parallel()
+	s := start(t, logapp.New())
+	s.open()
+	s.record(1, "early")
+	s.pass(client.Action{Name: "trigger_snapshot"})
+	s.poll("a snapshot", func() error { return hasFile(s.path("snapshots"), "*.committed") })
+	s.record(2, "late")
+	testkit.NoError(t, s.stop())
+
+	next := &service{t: t, app: s.app, dir: t.TempDir(), members: s.members, shares: s.shares, user: s.user}
+	for _, name := range []string{"ledger", "snapshots"} {
+		testkit.NoError(t, os.CopyFS(next.path(name), os.DirFS(s.path(name))))
+	}
+	testkit.NoError(t, os.WriteFile(next.path("previous.pem"), []byte(s.ServiceCertificate()), 0o600))
+	testkit.NoError(t, os.Remove(testkit.Must(filepath.Glob(filepath.Join(next.path("ledger"), "ledger_1-*")))[0]))
+	next.recoverHere()
+	next.governed()
+	next.attach(s.dir).wantState("PartOfPublicNetwork")
+	next.reopen()
+	next.poll("the first file", func() error { return hasFile(next.path("ledger"), "ledger_1-*") })
+}
+
+func hasFile(dir, pattern string) error {
+	if len(testkit.Must(filepath.Glob(filepath.Join(dir, pattern)))) == 0 {
+		return errRetry
+	}
+	return nil
 }

@@ -133,22 +133,43 @@ func (d *disk) certificateOf(key string) []byte {
 	return nil
 }
 
-// ledgerFiles returns those of the newest ledger.
+// ledgerFiles returns those of the newest ledger, and those of other ledgers that fill its gaps.
 func (d *disk) ledgerFiles() ([]ledger.Chunk, error) {
 	if d.best == nil {
 		return nil, nil
 	}
 	all, _, err := ledger.List(d.best.path(LedgerDir))
+	if err != nil {
+		return nil, err
+	}
+	others, err := takeover.Substitutes(d.best.path(LedgerDir), d.dirs(LedgerDir), false)
+	for _, other := range others {
+		all = append(all, other.Chunk)
+	}
+	slices.SortFunc(all, func(a, b ledger.Chunk) int { return cmp.Compare(a.First, b.First) })
 	return all, err
 }
 
-// snapshotDirs returns those of all nodes.
-func (d *disk) snapshotDirs() []string {
+// dirs returns a directory of each node.
+func (d *disk) dirs(name string) []string {
 	var dirs []string
 	for _, dir := range d.homes {
-		dirs = append(dirs, dir.path(SnapshotsDir))
+		dirs = append(dirs, dir.path(name))
 	}
 	return dirs
+}
+
+// takeLedger gives a directory the newest ledger to recover from.
+func (d *disk) takeLedger(ctx context.Context, dir home) error {
+	to, from := dir.path(LedgerDir), d.best.path(LedgerDir)
+	err := takeover.ShareOpen(ctx, to, from)
+	if err == nil {
+		err = takeover.Chunks(ctx, to, from)
+	}
+	if err != nil {
+		return err
+	}
+	return takeover.Mend(ctx, to, d.dirs(LedgerDir), len(d.homes) > 1)
 }
 
 // takeSnapshot gives a directory with a copy of the newest ledger the snapshot to recover from. For a pruned ledger, that
@@ -161,7 +182,7 @@ func (d *disk) takeSnapshot(ctx context.Context, dir home, certificate string) e
 	if err != nil {
 		return err
 	}
-	return takeover.NewerSnapshot(ctx, dir.path(SnapshotsDir), dir.path(LedgerDir), certificate, d.snapshotDirs())
+	return takeover.NewerSnapshot(ctx, dir.path(SnapshotsDir), dir.path(LedgerDir), certificate, d.dirs(SnapshotsDir))
 }
 
 // isNeeded reports whether a later node may need a directory. The newest one may have fetched a snapshot.

@@ -1,6 +1,9 @@
 package seat
 
 import (
+	"os"
+	"path/filepath"
+	"strconv"
 	"testing"
 
 	"synod"
@@ -60,4 +63,22 @@ func TestAnAbandonedRecoveryHidesNoCommits(t *testing.T) {
 	}
 	wantBest(opened)
 	wantBest(h.hasJoined(t, service, 2, "1-4 5-8 9-20"))
+}
+
+func TestAnOfferHasTheFilesOfEarlierNodes(t *testing.T) {
+	h := hostOf(t, fakeledger.NewIdentity(nil))
+	d := &disk{}
+	for number, lacks := range []string{"ledger_156", "ledger_31-59.committed"} {
+		dir := home{number, filepath.Join(h.Dir, nodesDir, strconv.Itoa(number))}
+		testkit.NoError(t, os.CopyFS(dir.path(LedgerDir), os.DirFS("../store/ledger/testdata/ledger")))
+		testkit.NoError(t, os.Remove(filepath.Join(dir.path(LedgerDir), lacks)))
+		d.homes, d.best = append(d.homes, dir), &stopped{home: dir}
+	}
+	offer := home{dir: t.TempDir()}
+	testkit.NoError(t, d.takeLedger(t.Context(), offer))
+	const want = 14
+	offered, toJoin := testkit.Must(os.ReadDir(offer.path(LedgerDir))), testkit.Must(d.ledgerFiles())
+	if len(offered) != want || len(toJoin) != want {
+		t.Errorf("got %d files for an offer, and %d for a join, want %d", len(offered), len(toJoin), want)
+	}
 }

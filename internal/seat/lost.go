@@ -15,7 +15,6 @@ import (
 	"synod/internal/member/seats"
 	"synod/internal/node/nodewire"
 	"synod/internal/store/tables"
-	"synod/internal/store/takeover"
 )
 
 // lostPause is the pause between two rounds while the service has no quorum.
@@ -149,7 +148,7 @@ func (h *host) recover(ctx context.Context) (outcome, error) {
 		return outcome{}, fmt.Errorf("the ledger in %s is signed by the key %s, whose certificate is not on this disk", d.best.dir, d.best.signer)
 	}
 	dir, err := h.newHome(d, func(dir home) error {
-		err := takeover.Chunks(ctx, dir.path(LedgerDir), d.best.path(LedgerDir))
+		err := d.takeLedger(ctx, dir)
 		if err != nil {
 			return err
 		}

@@ -72,7 +72,7 @@ func (h *host) reusable(ctx context.Context, service *peer, d *disk) (*reused, e
 		return &reused{}, err
 	}
 	r := &reused{}
-	for _, dir := range d.snapshotDirs() {
+	for _, dir := range d.dirs(SnapshotsDir) {
 		path := filepath.Join(dir, snapshot.String())
 		if r.snapshot == "" && isSame(ctx, cl, "/node/snapshot/", path) {
 			r.snapshot = path

@@ -18,10 +18,10 @@ import (
 const inspectMax = 64 << 20
 
 // Damaged reports whether a ledger directory may have entries that cannot be read: a file does not open, or
-// one of the newest is missing, is not in the format, or differs from its signatures. A recovery would end
-// there, and drop all later entries. A last entry that a crash has cut off is no damage. Nor is a
-// missing directory, because a node may end before it makes one. A link to nothing may be a disk that is
-// not mounted. A pruned ledger without the snapshot that it needs is damaged too.
+// one of the newest is not in the format, or differs from its signatures. A recovery would end
+// there, and drop all later entries. A last entry that a crash has cut off is no damage. Nor is a gap, which a new
+// node has until it has fetched the earlier files, or a missing directory, because a node may end before it makes one.
+// A link to nothing may be a disk that is not mounted. A pruned ledger without the snapshot that it needs is damaged too.
 func Damaged(ctx context.Context, dir string) bool { return damagedWithin(ctx, dir, inspectMax) }
 
 func damagedWithin(ctx context.Context, dir string, left int64) bool {
@@ -38,11 +38,7 @@ func damagedWithin(ctx context.Context, dir string, left int64) bool {
 	if err != nil || snapshot.SeqNo < needed {
 		return true
 	}
-	gapless := First(dir)
 	for _, n := range newestFirst(dir) {
-		if left > 0 && n.Start < gapless {
-			return true
-		}
 		f, err := despiteShortage(os.Open, filepath.Clean(filepath.Join(dir, n.String())))
 		if err != nil {
 			return true

@@ -60,36 +60,46 @@ func TestLedgersStayIfDamageMayHideCommits(t *testing.T) {
 		{[]bool{true, false, false, true}, []bool{true, false, false, true}, 1},
 		{[]bool{true, true, false, false}, []bool{true, true, true, false}, 1},
 	} {
-		if best, keep := FurthestTip(tips, c.damaged); best != c.best || !slices.Equal(keep, c.keep) {
+		var all []Reach
+		for i, tip := range tips {
+			all = append(all, Reach{Tip: tip, Damaged: c.damaged[i]})
+		}
+		if best, keep := FurthestTip(all); best != c.best || !slices.Equal(keep, c.keep) {
 			t.Errorf("damaged %v: got %d and %v, want %d and %v", c.damaged, best, keep, c.best, c.keep)
 		}
 	}
 }
 
-// TestRecoveryAvoidsAChangedOrMissingFile: both ledgers end with the same signature, and all files are in the format.
-func TestRecoveryAvoidsAChangedOrMissingFile(t *testing.T) {
-	for name, damage := range map[string]func(path string) error{
-		"missing": os.Remove,
-		"changed": func(path string) error {
-			content, err := os.ReadFile(filepath.Clean(path))
-			if err != nil {
-				return err
-			}
-			const fileHeader = 8
-			content[fileHeader+ledger.TagAt] ^= 1
-			return os.WriteFile(path, content, 0o600) //nolint:gosec // the test's directory
-		},
+func TestAGapCountsOnlyIfNoLedgerIsWhole(t *testing.T) {
+	earlier, later := synod.TxID{View: 2, SeqNo: 40}, synod.TxID{View: 2, SeqNo: 50}
+	for name, c := range map[string]struct {
+		other Reach
+		best  int
+		kept  bool
+	}{
+		"a whole ledger that is as long": {Reach{Tip: later, First: 1}, 1, false},
+		"a whole ledger that is shorter": {Reach{Tip: earlier, First: 1}, 0, false},
+		"one that ends in the gap":       {Reach{Tip: synod.TxID{View: 2, SeqNo: 15}, First: 1}, 0, true},
+		"one that begins in the gap":     {Reach{Tip: earlier, First: 11}, 0, true},
 	} {
-		dir := t.TempDir()
-		if err := os.CopyFS(dir, os.DirFS(ccfLedger)); err != nil {
-			t.Fatal(err)
+		best, keep := FurthestTip([]Reach{{Tip: later, First: 21, Gap: true}, c.other})
+		if best != c.best || keep[0] != c.kept || keep[1] {
+			t.Errorf("%s: got %d and %v, want %d and [%t false]", name, best, keep, c.best, c.kept)
 		}
-		if err := damage(filepath.Join(dir, "ledger_31-59.committed")); err != nil {
-			t.Fatal(err)
-		}
-		if best, keep, _ := Furthest(t.Context(), []string{dir, ccfLedger}); best != 1 || !keep[0] || keep[1] {
-			t.Errorf("%s: got ledger %d, and %v to keep; want the sound one, and to keep the other", name, best, keep)
-		}
+	}
+}
+
+// TestRecoveryAvoidsAChangedFile: both ledgers end with the same signature, and all files are in the format.
+func TestRecoveryAvoidsAChangedFile(t *testing.T) {
+	dir := t.TempDir()
+	testkit.NoError(t, os.CopyFS(dir, os.DirFS(ccfLedger)))
+	path := filepath.Join(dir, "ledger_31-59.committed")
+	content := testkit.Must(os.ReadFile(filepath.Clean(path)))
+	const fileHeader = 8
+	content[fileHeader+ledger.TagAt] ^= 1
+	testkit.NoError(t, os.WriteFile(path, content, 0o600)) //nolint:gosec // the test's directory
+	if best, keep, _ := Furthest(t.Context(), []string{dir, ccfLedger}); best != 1 || !keep[0] || keep[1] {
+		t.Errorf("got ledger %d, and %v to keep; want the sound one, and to keep the other", best, keep)
 	}
 }
 

@@ -19,36 +19,67 @@ import (
 	"synod/internal/store/tables"
 )
 
-// Furthest is FurthestTip for ledger directories, and also returns their tips. It verifies no signature.
+// Reach describes a ledger for FurthestTip.
+type Reach struct {
+	Tip     synod.TxID  // of Tip
+	First   synod.SeqNo // of First
+	Gap     bool        // of HasGap
+	Damaged bool        // of Damaged
+}
+
+// Furthest is FurthestTip for ledger directories on one machine, and also returns their tips. A recovery there takes
+// files from all of them. It verifies no signature.
 func Furthest(ctx context.Context, dirs []string) (best int, keep []bool, tips []synod.TxID) {
-	tips, damaged := make([]synod.TxID, len(dirs)), make([]bool, len(dirs))
-	for i, dir := range dirs {
-		tips[i], damaged[i] = Tip(ctx, dir), Damaged(ctx, dir)
+	starts := map[synod.SeqNo]synod.SeqNo{} // of the committed files, by the entry after them
+	for _, dir := range dirs {
+		for _, n := range newestFirst(dir) {
+			if n.Committed {
+				starts[n.End+1] = n.Start
+			}
+		}
 	}
-	best, keep = FurthestTip(tips, damaged)
+	var all []Reach
+	for _, dir := range dirs {
+		r := Reach{Tip: Tip(ctx, dir), First: First(dir), Damaged: Damaged(ctx, dir)}
+		for starts[r.First] != 0 {
+			r.First = starts[r.First]
+		}
+		r.Gap = r.First > 1 && HasGap(dir)
+		all, tips = append(all, r), append(tips, r.Tip)
+	}
+	best, keep = FurthestTip(all)
 	return best, keep, tips
 }
 
 // FurthestTip returns the index of the ledger from which a service should be recovered, or -1 if no
-// ledger has a signature. tips and damaged are the results of Tip and Damaged for each ledger. FurthestTip
+// ledger has a signature. FurthestTip
 // chooses the ledger whose last signature has the highest view, and then the highest sequence number. This
-// ledger has all committed entries that any of the others has. A longer ledger of an earlier view ends with
+// ledger ends after all committed entries that any of the others has. A longer ledger of an earlier view ends with
 // entries that were never committed, or comes from before a recovery.
 //
 // keep says which ledgers may have commits that the recovered service lacks: the damaged ones, and all
-// others if the chosen one is damaged.
-func FurthestTip(tips []synod.TxID, damaged []bool) (best int, keep []bool) {
-	best, tip := -1, synod.TxID{}
-	for i, at := range tips {
-		if at.Compare(tip) > 0 || best >= 0 && at == tip && damaged[best] {
-			best, tip = i, at
+// others if the chosen one is damaged. Nodes fetch earlier files only as far as no gap follows them. So a ledger with
+// a gap stays too, unless another one has everything up to there.
+func FurthestTip(all []Reach) (best int, keep []bool) {
+	best = -1
+	for i, r := range all {
+		if r.Tip.SeqNo > 0 && (best < 0 || r.isBetterThan(all[best])) {
+			best = i
 		}
 	}
-	keep = slices.Clone(damaged)
-	for i, at := range tips {
-		keep[i] = keep[i] || best >= 0 && damaged[best] && at.SeqNo > 0
+	for _, r := range all {
+		covers := func(other Reach) bool { return !other.Damaged && other.First == 1 && other.Tip.SeqNo+1 >= r.First }
+		hasOnlyCopy := r.Gap && !slices.ContainsFunc(all, covers)
+		keep = append(keep, r.Damaged || hasOnlyCopy || best >= 0 && all[best].Damaged && r.Tip.SeqNo > 0)
 	}
 	return best, keep
+}
+
+func (r Reach) isBetterThan(other Reach) bool {
+	if r.Tip != other.Tip {
+		return r.Tip.Compare(other.Tip) > 0
+	}
+	return other.Damaged || !r.Damaged && r.First < other.First
 }
 
 // Tip returns the ID of the last signature in a ledger directory, as far as its files can be
@@ -78,6 +109,12 @@ func First(dir string) (first synod.SeqNo) {
 		first = n.Start
 	}
 	return first
+}
+
+// HasGap reports whether a ledger directory has files before First.
+func HasGap(dir string) bool {
+	names := newestFirst(dir)
+	return len(names) > 0 && names[len(names)-1].Start < First(dir)
 }
 
 // shortageRetry is the pause between two attempts to open a file during a shortage.

@@ -149,7 +149,7 @@ func (w *worker) confirmDisks(ctx context.Context) error {
 // have data, it removes nothing, and returns a sentence for the user.
 func (w *worker) removeUnmade(ctx context.Context) (kept string, err error) {
 	if w.disksUnknown {
-		return "The nodes could not be listed, so they stay. To remove them, delete the network.", nil
+		return "The nodes could not be listed, so they stay. A deletion of the network would remove them.", nil
 	}
 	status := &w.net.Status
 	mustStay := func(n plan.NodeView) bool { return !w.seen.MayDelete(w.net.Desired, n) }
@@ -157,7 +157,7 @@ func (w *worker) removeUnmade(ctx context.Context) (kept string, err error) {
 		if !w.seen.HasFoundDisks() {
 			status.MadeAt = w.m.o.Now().UTC() // its service exists, so the network is kept healthy like any other
 		}
-		return "The disks stay, because they may have data. To remove them, delete the network.", nil
+		return "The disks stay, because they may have the only copy of data. A deletion of the network would remove them.", nil
 	}
 	for _, n := range w.seen.Nodes {
 		err = errors.Join(err, w.deleteDisk(ctx, n.Ordinal))
@@ -224,7 +224,7 @@ func (w *worker) foundService(ctx context.Context) (chosen driver.Node, certific
 	if i < 0 || certificate == "" {
 		return chosen, "", &model.Error{
 			Code:    model.CodeOperationNotAllowed,
-			Message: "None of the disks has the ledger of a service that was open. Remove them to start empty, or restore a backup under another name.",
+			Message: "None of the disks has the ledger of a service that was open. Move them elsewhere to start empty, or restore a backup under another name.",
 		}
 	}
 	return w.seen.Nodes[i].Node, certificate, nil

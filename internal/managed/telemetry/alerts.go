@@ -157,7 +157,7 @@ var Rules = []Rule{
 	{
 		Name: "SynodDisksKept", Condition: model.ConditionDisksKept, For: 10 * time.Minute,
 		Title:  "Kept disks may have data that {network} lacks",
-		Advice: "The alert ends when you delete the disks. To see which they are, run: synod network health {network}",
+		Advice: "Keep the disks, which may have the only copy of transactions. To see which they are, run: synod network health {network}",
 	},
 	{
 		Name: "SynodStalled", Condition: model.ConditionStalled, For: 10 * time.Minute,

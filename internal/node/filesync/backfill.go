@@ -140,12 +140,16 @@ const (
 // after records that this node's log begins after a verified state. It replaces an earlier
 // record. Only one goroutine may call it at a time.
 func (b *Backfill) after(seqno synod.SeqNo, root [32]byte) {
+	b.hasBegun.Store(true)
+	b.begin(provenRoot{seqno, root})
+}
+
+func (b *Backfill) begin(at provenRoot) {
 	select {
 	case <-b.begun:
 	default:
 	}
-	b.hasBegun.Store(true)
-	b.begun <- provenRoot{seqno, root}
+	b.begun <- at
 }
 
 // Run fetches what is missing, each time that this node has begun after a snapshot.

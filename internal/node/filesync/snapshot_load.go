@@ -76,6 +76,12 @@ func (s *SnapshotLoader) TellGate(loaded *snapshot.Loaded) error {
 	return nil
 }
 
+// FetchBefore lets a node that recovers from a snapshot fetch the earlier files that it lacks. A node that joins later
+// can bring them from another disk. No node may ever do so, so clients are not told to wait for these files.
+func (s *SnapshotLoader) FetchBefore(loaded *snapshot.Loaded) {
+	s.backfill.begin(provenRoot{loaded.TxID.SeqNo, loaded.Tree.Root()})
+}
+
 // SecretsOf returns the ledger secrets for a snapshot. For a snapshot of an earlier service
 // these are only the secrets of that service, because the recovery may have replaced the
 // entries that recorded later ones.

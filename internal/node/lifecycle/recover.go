@@ -113,6 +113,7 @@ func (r *PublicRecovery) run(ctx context.Context) error {
 		if err := r.initial.TellGate(loaded); err != nil {
 			return err
 		}
+		r.initial.FetchBefore(loaded)
 		begin = recovery.Begin{TxID: loaded.TxID, Tree: loaded.Tree.Release(), ViewStarts: loaded.ViewStarts, Evidence: r.initial.Evidence}
 	}
 	r.Log.Info(ctx, "Starting to read public ledger", slog.Uint64("after", uint64(begin.TxID.SeqNo)))

@@ -17,10 +17,9 @@ const searchedMax = 64 << 20
 // IsDamaged reports whether a ledger file is not in the format, or differs from its signatures. A last entry that
 // a crash has cut off is no damage.
 func IsDamaged(f io.ReaderAt, size int64, n ledger.Name) bool {
-	const header = 8 // bytes
 	s, err := ledger.NewScannerByName(f, size, n)
 	if err != nil {
-		return n.Committed || size >= header // else the node ended while it created the file
+		return n.Committed || size >= chunkHeader // else the node ended while it created the file
 	}
 	if n.Committed && !s.Complete() {
 		return true

@@ -3,14 +3,11 @@ package takeover
 import (
 	"bytes"
 	"encoding/json"
-	"os"
-	"path/filepath"
+	"io"
 	"slices"
-	"strings"
 
 	"synod"
 	"synod/internal/store/check"
-	"synod/internal/store/hostfile"
 	"synod/internal/store/ledger"
 	"synod/internal/store/snapshot"
 	"synod/internal/store/tables"
@@ -34,12 +31,7 @@ func ReadRemains(dir string) *Remains {
 	if err != nil || len(entries) == 0 {
 		return &Remains{Damaged: err != nil}
 	}
-	dirs := []string{dir}
-	for _, e := range entries {
-		if e.IsDir() && strings.HasPrefix(e.Name(), ledger.BeforePrefix) {
-			dirs = append(dirs, filepath.Join(dir, e.Name()))
-		}
-	}
+	dirs := withSkipped([]string{dir})
 	chunks, _, err := ledger.List(dirs...)
 	if err != nil {
 		return &Remains{Damaged: true}
@@ -60,12 +52,7 @@ func ReadRemains(dir string) *Remains {
 }
 
 func isSound(c ledger.Chunk) bool {
-	f, err := hostfile.Open(c.File, os.O_RDONLY)
-	if err != nil {
-		return false
-	}
-	defer f.Close() //nolint:errcheck // only read
-	return !IsDamaged(f, c.SizeBytes, c.Name())
+	return reads(c, func(f io.ReaderAt) bool { return !IsDamaged(f, c.SizeBytes, c.Name()) })
 }
 
 // MayHaveHistory is false for a ledger without a signature, and for that of a service which has never opened.

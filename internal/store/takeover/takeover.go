@@ -19,8 +19,11 @@ func Ledger(ctx context.Context, to, from string) error {
 		return err
 	}
 	var files []wholefile.Source
+	shared := sharedIn(to)
 	for _, e := range entries {
+		name, _ := ledger.ParseName(e.Name())
 		switch {
+		case isOpen(name) && shared[name.Start]:
 		case e.Name() == ledger.IncomingDir: // its file has a committed name, but is still being written
 		case e.Name() == ledger.PruningDir:
 		case e.IsDir():
@@ -28,12 +31,13 @@ func Ledger(ctx context.Context, to, from string) error {
 				return err
 			}
 		case e.Type().IsRegular(), e.Type() == fs.ModeSymlink:
-			name, _ := ledger.ParseName(e.Name())
 			files = append(files, source(from, e, name.Committed))
 		}
 	}
 	return wholefile.Gather(ctx, to, files)
 }
+
+func isOpen(n ledger.Name) bool { return !n.Committed && !n.Recovery && !n.Ignored }
 
 // Chunks is Ledger for directories that a hostile host can change at any time. It takes only regular files with the
 // name of a ledger file. So whatever the two directories lead to, it reads and creates no file with another name.
@@ -43,9 +47,11 @@ func Chunks(ctx context.Context, to, from string) error {
 		return err
 	}
 	var files []wholefile.Source
+	shared := sharedIn(to)
 	for _, e := range entries {
 		name, ok := ledger.ParseName(e.Name())
-		if ok && e.Type().IsRegular() {
+		isShared := isOpen(name) && shared[name.Start]
+		if ok && e.Type().IsRegular() && !isShared {
 			files = append(files, source(from, e, name.Committed))
 		}
 	}

@@ -1,6 +1,7 @@
 package wholefile
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"os"
@@ -12,11 +13,15 @@ import (
 // Source is a file for Gather.
 type Source struct {
 	Path string
+	// As is the name in the other directory; "" for that in Path.
+	As string
 	// Immutable: no program writes to the file any more, so two directories can share it.
 	Immutable bool
 	// Linked: Path may be a symbolic link, whose target is copied. Otherwise a link is never followed.
 	Linked bool
 }
+
+func (s Source) in(dir string) string { return filepath.Join(dir, cmp.Or(s.As, filepath.Base(s.Path))) }
 
 func (s Source) copyInto(dir string, meter *progress.Meter) (err error) {
 	from := s.Path
@@ -26,10 +31,10 @@ func (s Source) copyInto(dir string, meter *progress.Meter) (err error) {
 	if err != nil {
 		return err
 	}
-	return copyFile(filepath.Join(dir, filepath.Base(s.Path)), from, meter)
+	return copyFile(s.in(dir), from, meter)
 }
 
-// Gather puts files into the directory to, under their own names, and creates it if necessary. An immutable file
+// Gather puts files into the directory to, and creates it if necessary. An immutable file
 // gets a hard link, which needs no space. Others are copied, and so are those that the file system cannot link.
 // When Gather returns, the names and the copies are on disk. The error wraps fs.ErrExist if a name exists already.
 func Gather(ctx context.Context, to string, files []Source) error {
@@ -44,7 +49,7 @@ func Gather(ctx context.Context, to string, files []Source) error {
 			return err
 		}
 		if f.Immutable {
-			err := os.Link(f.Path, filepath.Join(to, filepath.Base(f.Path)))
+			err := os.Link(f.Path, f.in(to))
 			if err == nil {
 				continue
 			}

@@ -148,7 +148,7 @@ func reach(ctx context.Context, disk, out string, service bool) error {
 		return err
 	}
 	dir := filepath.Join(disk, pods.LedgerDir)
-	r := pods.Reach{Tip: backup.Tip(ctx, dir), First: backup.First(dir), Signer: takeover.LastSigner(dir), Damaged: backup.Damaged(ctx, dir)}
+	r := pods.Reach{Tip: backup.Tip(ctx, dir), First: backup.First(dir), Gap: backup.HasGap(dir), Signer: takeover.LastSigner(dir), Damaged: backup.Damaged(ctx, dir)}
 	if service {
 		r.Service = backup.OpenService(ctx, dir)
 	}

@@ -162,7 +162,7 @@ var remedies = []struct {
 	says string
 	do   func(*world)
 }{
-	{"To remove them, delete the network", (*world).createAgain},
+	{"A deletion of the network would remove them", (*world).createAgain},
 	{"If a disk is lost for good, delete its PersistentVolumeClaim", (*world).deleteDestroyedClaims},
 	{"restore the network from a backup", (*world).createAgain}, // there is none
 	{"Restore a backup under another name", (*world).createAgain},

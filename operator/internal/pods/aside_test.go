@@ -37,6 +37,6 @@ func TestDisksOfReplacedNodesStayAndAreReported(t *testing.T) {
 	}
 	b.start(spec(driver.KindJoin))
 	want(b.KeepSetAside(t.Context(), "money/bank"), "bank-0 bank-1 earlier")
-	b.wantKept(false, model.ReasonReplaced, "kubectl delete pvc -n money bank-0")
+	b.wantKept(false, model.ReasonReplaced, "The only copy may be on bank-0")
 	want(errors.Join(b.SetAside(t.Context(), "money/bank", 1), b.Remove(t.Context(), "money/bank")), "earlier")
 }

@@ -53,6 +53,7 @@ type Reach struct {
 	Service string      `json:"service,omitempty"` // of backup.OpenService
 	Signer  string      `json:"signer,omitempty"`  // of takeover.LastSigner
 	Damaged bool        `json:"damaged,omitempty"` // of backup.Damaged
+	Gap     bool        `json:"gap,omitempty"`     // of backup.HasGap
 	Sealed  bool        `json:"sealed,omitempty"`
 }
 
@@ -348,9 +349,10 @@ func (d *Driver) furthest(ctx context.Context, k key, resource *v1alpha1.Network
 	if err != nil {
 		return nil, nil, err
 	}
-	tips, damaged := make([]synod.TxID, len(readers)), make([]bool, len(readers))
+	tips, reaches := make([]synod.TxID, len(readers)), make([]backup.Reach, len(readers))
 	for i, r := range readers {
-		tips[i], damaged[i] = r.reach.Tip, r.reach.Damaged || !r.done
+		tips[i] = r.reach.Tip
+		reaches[i] = backup.Reach{Tip: r.reach.Tip, First: r.reach.First, Gap: r.reach.Gap, Damaged: r.reach.Damaged || !r.done}
 		n := r.disk
 		if r.done && !retained(n.claim) {
 			n.LedgerFrom = uint64(r.reach.First)
@@ -360,7 +362,7 @@ func (d *Driver) furthest(ctx context.Context, k key, resource *v1alpha1.Network
 			}
 		}
 	}
-	best, keep := backup.FurthestTip(tips, damaged)
+	best, keep := backup.FurthestTip(reaches)
 	if best < 0 {
 		return nil, nil, driver.ErrNoLedger
 	}

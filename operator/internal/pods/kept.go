@@ -156,7 +156,7 @@ func (d *Driver) KeptDisks(ctx context.Context, network string, startedEmpty boo
 	add := func(why string, disks []string, text string) {
 		if slices.Sort(disks); len(disks) > 0 {
 			reason = why
-			parts = append(parts, fmt.Sprintf(text+" To delete them: kubectl delete pvc -n %[3]s %[1]s", strings.Join(disks, " "), k.name, k.namespace))
+			parts = append(parts, fmt.Sprintf(text+" The only copy may be on %[1]s", strings.Join(disks, " "), k.name))
 		}
 	}
 	add(model.ReasonReplaced, replaced, "a restore in place has dropped the transactions after its backup. The old ledgers are on the disks %[1]s.")

@@ -70,14 +70,14 @@ func TestDisksThatARecoveryCouldNotReadStay(t *testing.T) {
 		}
 	})
 	b.t = t
-	b.wantKept(true, model.ReasonNotRead, "kubectl delete pvc -n money bank-1 bank-2")
+	b.wantKept(true, model.ReasonNotRead, "The only copy may be on bank-1 bank-2")
 	// Neither the end of the recovery removes them, nor a restore in place.
 	b.wantDisks(errors.Join(b.Stop(ctx, "money/bank", 0, false), b.Stop(ctx, "money/bank", 1, false),
 		b.SetAside(ctx, "money/bank", 2), b.KeepSetAside(ctx, "money/bank")), "bank-1 bank-2")
 	if nodes := b.nodes(); len(nodes) != 0 {
 		t.Errorf("got the nodes %+v, want none", nodes)
 	}
-	b.wantKept(true, model.ReasonNotRead, "kubectl delete pvc -n money bank-1 bank-2")
+	b.wantKept(true, model.ReasonNotRead, "The only copy may be on bank-1 bank-2")
 
 	n := bank()
 	err := b.Client.Get(ctx, client.ObjectKeyFromObject(n), n)
@@ -106,7 +106,7 @@ func TestUnreadDisksCountOnlyIfTheirNetworkHasLeftNoOthers(t *testing.T) {
 func TestNetworkThatStartsEmptyNamesTheEarlierDisksAndLeavesThem(t *testing.T) {
 	b := newBench(t, retainedDisk("bank-0", ""), retainedDisk("bank-1", "of the earlier network"))
 	b.start(spec(driver.KindStart))
-	b.wantKept(true, model.ReasonStartedEmpty, "kubectl delete pvc -n money bank-0 bank-1")
+	b.wantKept(true, model.ReasonStartedEmpty, "The only copy may be on bank-0 bank-1")
 	b.wantKept(false, "", "")
 	b.wantDisks(b.Remove(t.Context(), "money/bank"), "bank-0 bank-1")
 }
@@ -142,7 +142,7 @@ func TestDamagedDiskStaysAndIsNoPartOfAMajority(t *testing.T) {
 		}
 	}
 	b.wantDisks(nil, "bank-0")
-	b.wantKept(true, model.ReasonNotRead, "kubectl delete pvc -n money bank-0")
+	b.wantKept(true, model.ReasonNotRead, "The only copy may be on bank-0")
 }
 
 func TestDisksBeyondTheRecoveredLedgerStay(t *testing.T) {
@@ -186,5 +186,5 @@ func TestARestoredDiskThatNoRecoveryHasReadStays(t *testing.T) {
 		testkit.NoError(t, b.Stop(ctx, "money/bank", i, false))
 	}
 	b.wantDisks(nil, "bank-0")
-	b.wantKept(false, model.ReasonNotRead, "kubectl delete pvc -n money bank-0")
+	b.wantKept(false, model.ReasonNotRead, "The only copy may be on bank-0")
 }

@@ -231,7 +231,7 @@ func historyErased(what erasure.Subject, voted model.Retention, s search, hasOld
 	case voted.Erased == 0:
 		return says("False", "OnNodes")
 	case hasOldDisks:
-		return says("False", "OnKeptDisks", what.All+" may still be on disks that were kept after a restore, a recovery or a deletion. Nothing prunes these: delete them.")
+		return says("False", "OnKeptDisks", what.All+" may still be on disks that were kept after a restore, a recovery or a deletion. Nothing prunes these disks. They may also have the only copy of other transactions, so the erasure waits for your decision.")
 	case s.failure != "":
 		return says("Unknown", "CheckFailed", onNoNode+".", "The backups cannot be checked: "+s.failure+".")
 	case s.read.IsZero():

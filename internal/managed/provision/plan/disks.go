@@ -15,7 +15,7 @@ import (
 // statusLost describes a Network that a tool has restored without its disks, or before them.
 const statusLost = "the network was restored without its status, and has no disks. Restore its disks. To start empty, delete the network and create it again"
 
-const newerDisks = "the disks are of a network with this name that was created later, so this deletion was not meant for them. Cancel it, or remove the disks yourself"
+const newerDisks = "the disks are of a network with this name that was created later, so this deletion was not meant for them. Cancel it, or move the disks elsewhere"
 
 // MayDelete reports whether the disk of a node may be deleted. It is the only place that decides this, for all drivers.
 func (o *Observed) MayDelete(d model.Desired, n NodeView) bool {
@@ -91,5 +91,5 @@ func (p *planner) planFoundDisks() {
 func (o *Observed) describeFoundDisks() string {
 	found := slices.DeleteFunc(slices.Clone(o.Nodes), func(n NodeView) bool { return !n.Found })
 	return fmt.Sprintf("the network has found disks that it did not create (%s). They may be an old copy, or their service may still run elsewhere. "+
-		"If neither is so, recover the network from them with synod network recover, or kubectl synod recover. To start empty, remove these disks", nodeNames(found))
+		"If neither is so, recover the network from them with synod network recover, or kubectl synod recover. To start empty, move these disks elsewhere, or use another name", nodeNames(found))
 }

@@ -68,5 +68,5 @@ func replacedDisks(dir string) (reason, message string) {
 		return "", ""
 	}
 	return model.ReasonReplaced, fmt.Sprintf("a restore in place has dropped the transactions after its backup. "+
-		"The old ledgers stay in networks/%s/%s of the server's data directory until you delete them", filepath.Base(dir), asideDir)
+		"The old ledgers stay in networks/%s/%s of the server's data directory, and may be the only copy", filepath.Base(dir), asideDir)
 }

@@ -13,6 +13,7 @@ import (
 	"synod"
 	"synod/internal/base/progress"
 	"synod/internal/store/ledger"
+	"synod/internal/store/takeover"
 	"synod/internal/store/wholefile"
 )
 
@@ -81,26 +82,45 @@ func (h otherHomes) unusedCopies(ctx context.Context, wanted []committedFile, ol
 		if name, _ := ledger.ParseName(filepath.Base(f.path)); n < old && name.Pruned > 0 {
 			same = sameLastEntry(name)
 		}
-		i := slices.IndexFunc(h.stopped, func(home string) bool {
-			return h.unused(home, f.path) && h.matches(home, f, same)
-		})
-		if i < 0 || ctx.Err() != nil {
+		path := h.unusedCopy(f, same)
+		if path == "" || ctx.Err() != nil {
 			break
 		}
-		files = append(files, wholefile.Source{Path: filepath.Join(h.stopped[i], f.path), Immutable: true})
+		files = append(files, wholefile.Source{Path: path, As: filepath.Base(f.path), Immutable: true})
 		meter.Add(f.size)
 	}
 	return files
 }
 
-// unused reports whether a stopped node has a file that it shares with no running node.
-func (h otherHomes) unused(stopped, name string) bool {
+// unusedCopy returns the path of one such copy, or "". The stopped nodes have the target's last file as their open
+// file. That serves too, if the disk has no room for each new node to fetch the file.
+func (h otherHomes) unusedCopy(f committedFile, same func(a, b io.ReaderAt, size int64) bool) string {
+	for _, home := range h.stopped {
+		if h.unused(home, f.path, f) && h.matches(home, f, same) {
+			return filepath.Join(home, f.path)
+		}
+	}
+	if takeover.HasRoom(h.target, f.size*int64(len(h.stopped)+1)) {
+		return ""
+	}
+	name, _ := ledger.ParseName(filepath.Base(f.path))
+	open := filepath.Join("ledger", ledger.Name{Start: name.Start}.String())
+	for _, home := range h.stopped {
+		if h.unused(home, open, f) && takeover.CompleteLike(filepath.Join(home, open), filepath.Join(h.target, f.path)) {
+			return filepath.Join(home, open)
+		}
+	}
+	return ""
+}
+
+// unused reports whether a stopped node has a file that no running node uses as its copy of f.
+func (h otherHomes) unused(stopped, name string, f committedFile) bool {
 	info, err := os.Lstat(filepath.Join(stopped, name))
 	if err != nil || !info.Mode().IsRegular() {
 		return false
 	}
 	return !slices.ContainsFunc(h.running, func(home string) bool {
-		other, err := os.Stat(filepath.Join(home, name))
+		other, err := os.Stat(filepath.Join(home, f.path))
 		return err == nil && os.SameFile(info, other)
 	})
 }

@@ -26,14 +26,22 @@ func (d *Driver) takeOver(ctx context.Context, home, network string, from driver
 	if from.Backup != nil {
 		ledgerDir, snapshotDir = from.Backup.Ledger, from.Backup.Snapshots
 	}
-	if err := takeover.Ledger(ctx, filepath.Join(home, "ledger"), ledgerDir); err != nil {
+	own := filepath.Join(home, "ledger")
+	err := takeover.ShareOpen(ctx, own, ledgerDir)
+	if err == nil {
+		err = takeover.Ledger(ctx, own, ledgerDir)
+	}
+	if err == nil && from.Backup == nil {
+		err = d.mend(ctx, own, network, wasUnread(old))
+	}
+	if err != nil {
 		return fmt.Errorf("take over the ledger: %w", err)
 	}
 	// Each opening adds a snapshot. The older ones go if the ledger can stand in for a damaged newest one.
 	// A pruned ledger cannot.
 	var oldest ledger.SnapshotName
-	needed, err := snapshot.NeededIn(ledgerDir)
-	if err == nil && needed == 0 && backup.First(ledgerDir) == 1 {
+	needed, err := snapshot.NeededIn(own)
+	if err == nil && needed == 0 && backup.First(own) == 1 {
 		oldest, err = takeover.NewestSnapshot(snapshotDir)
 	}
 	if err == nil {
@@ -49,6 +57,24 @@ func (d *Driver) takeOver(ctx context.Context, home, network string, from driver
 		return nil
 	}
 	return wholefile.CopyDir(ctx, filepath.Join(home, "previously_sealed"), filepath.Join(d.home(network, from.SealedBy), "sealed"))
+}
+
+// mend gives a new node's ledger the files that only other disks have, also those that an earlier restart has kept.
+func (d *Driver) mend(ctx context.Context, dir, network string, suspect bool) error {
+	all, err := d.ordinals(network)
+	if err != nil {
+		return err
+	}
+	var others []string
+	for _, ordinal := range all {
+		others = append(others, filepath.Join(d.home(network, ordinal), "ledger"))
+	}
+	unread := filepath.Join(filepath.Dir(d.kept(network)), unreadDir)
+	homes, _ := os.ReadDir(unread) // usually there is no such directory
+	for _, home := range homes {
+		others = append(others, filepath.Join(unread, home.Name(), "ledger"))
+	}
+	return takeover.Mend(ctx, dir, append(others, d.kept(network)), suspect)
 }
 
 // takeNewerSnapshot adds the newest snapshot of the other stopped nodes. Only a primary writes snapshots, and the

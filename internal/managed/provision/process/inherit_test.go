@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"synod/internal/lab/testkit"
+	"synod/internal/managed/backup"
 	"synod/internal/managed/provision/driver"
 	"synod/internal/store/ledger"
 	"synod/internal/store/takeover"
@@ -118,5 +119,37 @@ func TestARecoveryGetsTheSnapshotOfAnotherNode(t *testing.T) {
 				t.Errorf("got %v and %v, want %q", got, err, c.want)
 			}
 		})
+	}
+}
+
+// The node with the last signature had not fetched all earlier files when the power failed again.
+func TestARecoveryGetsTheFilesThatOnlyOtherDisksHave(t *testing.T) {
+	const inGap, earlierLost = "ledger_31-59.committed", "ledger_12-20.committed"
+	d, next := newTestDriver(t, t.TempDir()), t.TempDir()
+	earlier := filepath.Join(d.o.Dir, "net-1", unreadDir, "7")
+	for home, lacks := range map[string][]string{d.home("net-1", 0): {"ledger_156", earlierLost}, d.home("net-1", 1): {inGap, earlierLost}, earlier: {inGap}} {
+		testkit.NoError(t, os.CopyFS(filepath.Join(home, "ledger"), os.DirFS("../../../store/ledger/testdata/ledger")))
+		for _, name := range lacks {
+			testkit.NoError(t, os.Remove(filepath.Join(home, "ledger", name)))
+		}
+	}
+	disk := testkit.Must(d.Furthest(t.Context(), "net-1"))
+	testkit.NoError(t, d.takeOver(t.Context(), next, "net-1", driver.Recover{Node: disk.Ordinal}))
+	if first := backup.First(filepath.Join(next, "ledger")); disk.Ordinal != 1 || first != 1 {
+		t.Errorf("got the ledger of node %d from entry %d on, want that of node 1, and all of it", disk.Ordinal, first)
+	}
+}
+
+func TestAGapThatOtherDisksFillKeepsNoDisk(t *testing.T) {
+	d := newTestDriver(t, t.TempDir())
+	for ordinal, lacks := range []string{"ledger_156", "ledger_31-59.committed"} {
+		dir := filepath.Join(d.home("net-1", ordinal), "ledger")
+		testkit.NoError(t, os.CopyFS(dir, os.DirFS("../../../store/ledger/testdata/ledger")))
+		testkit.NoError(t, os.Remove(filepath.Join(dir, lacks)))
+	}
+	testkit.NoError(t, d.CheckDisks(t.Context(), "net-1", []int{0, 1}))
+	testkit.Must(d.Furthest(t.Context(), "net-1"))
+	if wasUnread(d.home("net-1", 0)) || wasUnread(d.home("net-1", 1)) {
+		t.Error("a disk is kept as if it were damaged")
 	}
 }

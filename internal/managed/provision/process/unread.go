@@ -93,5 +93,5 @@ func (d *Driver) KeptDisks(_ context.Context, network string, _ bool) (reason, m
 		ranges.WriteString(ends.Describe("node " + e.Name()))
 	}
 	return model.ReasonNotRead, fmt.Sprintf("the service has continued without the whole ledgers of some nodes, which may have committed transactions that the service lacks. "+
-		"%sThe files stay in networks/%s/%s of the server's data directory until you delete them", &ranges, filepath.Base(dir), unreadDir), nil
+		"%sKeep networks/%s/%s of the server's data directory: it may have the only copy", &ranges, filepath.Base(dir), unreadDir), nil
 }
