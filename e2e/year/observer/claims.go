@@ -108,7 +108,8 @@ func (e evidence) checkAlerts(since time.Time) error {
 			}
 			c, firing := s.Condition(condition), e.firing(rule, since, s.At)
 			// Nobody is called while keepers bring the service back (docs/operate/monitoring.md#get-alerts).
-			keepersAct := condition == "Available" && s.Waiting.For != "" && !s.Waiting.People
+			recovers := c.Reason == "ServiceRecovering" || c.Reason == "ServiceWaitingForRecoveryShares"
+			keepersAct := condition == "Available" && recovers && s.Waiting.For != "" && !s.Waiting.People
 			if toldOrWell.IsZero() || firing || !c.NeedsAction() || keepersAct {
 				toldOrWell = s.At
 			}

@@ -24,16 +24,16 @@ func (a *Alerts) delayOf(r telemetry.Rule, setting Setting, n model.Network) tim
 		return delay
 	}
 	longest := max(delay, model.KeepersTime)
-	c := n.Condition(r.Condition)
-	if keepersWork || model.IsRecovering(c.Reason) {
+	obstacle, isHindered := n.RecoveryObstacle()
+	if !isHindered {
 		a.withKeepers[key] = time.Time{}
 		return longest
 	}
 	// Keepers cannot end another fault, such as a full disk, so it gets only the usual time from its own beginning.
-	// It can follow the opening so closely that no check has seen the network available.
+	// It can begin while they work, or follow the opening so closely that no check has seen the network available.
 	if faultBegan.IsZero() {
-		faultBegan = c.Since // is kept, because Since starts again with each new reason
+		faultBegan = obstacle.Since // is kept, because Since starts again with each new reason
 		a.withKeepers[key] = faultBegan
 	}
-	return min(longest, faultBegan.Sub(a.pending[key])+delay)
+	return min(longest, max(faultBegan.Sub(a.pending[key]), 0)+delay)
 }

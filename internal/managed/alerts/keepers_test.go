@@ -1,6 +1,7 @@
 package alerts
 
 import (
+	"slices"
 	"testing"
 	"time"
 
@@ -57,9 +58,33 @@ func TestOutageWakesNobodyWhileKeepersWorkOnIt(t *testing.T) {
 	s.pass(8*time.Minute, "began"+unavailable)
 }
 
+func TestAFaultDuringTheKeepersWorkGetsTheUsualTime(t *testing.T) {
+	for name, fault := range map[string]model.Condition{
+		"full disks":         {Type: model.ConditionAvailable, Status: "False", Reason: model.ReasonDiskFull, Severity: model.SeverityError},
+		"no primary":         {Type: model.ConditionAvailable, Status: "False", Reason: "NoPrimary", Severity: model.SeverityError},
+		"no room for a vote": {Type: model.ConditionDegraded, Status: "True", Reason: model.ReasonDiskFull},
+		"a hung disk":        {Type: model.ConditionDegraded, Status: "True", Reason: model.ReasonNodesStalled},
+		"a failing step":     {Type: model.ConditionStalled, Status: "True", Reason: "StartNode"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := start(t)
+			s.set("False", model.SeverityError)
+			status := &s.network.Status
+			status.Conditions[0].Reason = model.ReasonNotOpen(tables.ServiceWaitingForRecoveryShares)
+			status.Waiting = &model.Waiting{For: model.WaitingForShares}
+			s.pass(2 * time.Minute)
+			fault.Since = s.now
+			status.Conditions = slices.Insert(status.Conditions, 0, fault) // the first of a type counts
+			s.pass(50 * time.Second)
+			s.pass(20*time.Second, "began"+unavailable)
+		})
+	}
+}
+
 func TestKeepersTimeEndsWhenTheStatusIsStale(t *testing.T) {
 	s := start(t)
 	s.set("False", model.SeverityError)
+	s.network.Status.Conditions[0].Reason = model.ReasonNotOpen(tables.ServiceRecovering)
 	s.network.Status.Waiting = &model.Waiting{For: model.WaitingForVotes}
 	s.pass(3 * time.Minute)
 	s.network.Status.Waiting = nil

@@ -64,6 +64,20 @@ type Waiting struct {
 // ForKeepers reports whether the service is down until keepers have opened it. w may be nil.
 func (w *Waiting) ForKeepers() bool { return w != nil && !w.People && w.For != WaitingForSuccessions }
 
+// RecoveryObstacle returns the condition that shows a fault which keepers cannot end, such as a full disk. It reports
+// false if the network is down only because its recovery has not ended. Status.Waiting cannot tell: it still names
+// the keepers while no node takes their votes.
+func (n Network) RecoveryObstacle() (Condition, bool) {
+	available, degraded, stalled := n.Condition(ConditionAvailable), n.Condition(ConditionDegraded), n.Condition(ConditionStalled)
+	switch {
+	case !IsRecovering(available.Reason):
+		return available, true
+	case degraded.Reason == ReasonDiskFull, degraded.Reason == ReasonNodesStalled:
+		return degraded, true
+	}
+	return stalled, stalled.Status == "True"
+}
+
 // ForPeople reports whether people have to act. w may be nil.
 func (w *Waiting) ForPeople() bool { return w != nil && w.People }
 

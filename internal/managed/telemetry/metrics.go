@@ -72,7 +72,8 @@ func CollectNetwork(to chan<- prometheus.Metric, labels Labels, n model.Network,
 			float64(slices.Index(model.Severities, c.Severity)), "type", c.Type)
 	}
 	var forKeepers float64
-	if n.Status.Waiting.ForKeepers() {
+	_, isHindered := n.RecoveryObstacle()
+	if n.Status.Waiting.ForKeepers() && !isHindered {
 		forKeepers = 1
 	}
 	gauge("synod_network_waiting_for_keepers", "1 while the network is down, and members' keepers are bringing it back.", forKeepers)
