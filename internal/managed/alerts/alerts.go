@@ -32,6 +32,8 @@ const (
 type Options struct {
 	Document model.Document // stores the State
 	Notify   func(notify.Notification) error
+	// OutcomeOf says what has become of a notification. Without it, that is not known.
+	OutcomeOf func(id string) notify.Outcome
 	// Latest returns the measurements of a network in the last minute, as series of one value.
 	Latest func(n model.Network, now time.Time) (model.Measurements, error)
 	// Portal is the address of the portal, for links; "" without one.
@@ -73,8 +75,10 @@ type Alert struct {
 	Severity string    `json:"severity"`
 	BeganAt  time.Time `json:"beganAt"`
 	EndedAt  time.Time `json:"endedAt,omitzero"`
-	// Told reports whether people were notified of the begin.
+	// Told is stored once the notifier has the begin. In a View, it also needs a receiver that has accepted it.
 	Told bool `json:"told"`
+	// Delivery is set only in a View. It is a notify.Outcome, or silenced.
+	Delivery notify.Outcome `json:"delivery,omitempty" enum:"delivered,waiting,failed,noReceiver,unknown,silenced"`
 }
 
 func keyOf(rule, instance string) string { return rule + " " + instance }
@@ -281,7 +285,7 @@ func (a *Alerts) send(one Alert, state string, now time.Time) bool {
 		link = strings.TrimSuffix(a.o.Portal, "/") + "/networks/" + one.Network + pages[one.Rule]
 	}
 	err := a.o.Notify(notify.Notification{
-		ID: fmt.Sprintf("%s-%s-%d", one.Rule, one.Instance, one.BeganAt.Unix()), State: state, Kind: notify.KindAlert,
+		ID: one.notificationID(), State: state, Kind: notify.KindAlert,
 		At: now.UTC(), Severity: one.Severity, Network: one.Network, Title: one.Title, Text: text, Link: link,
 	})
 	if err != nil && !errors.Is(err, notify.ErrNotStored) {

@@ -63,6 +63,7 @@ func (s *service) restart() {
 			s.told = append(s.told, n.State+" "+n.Title+" "+n.Link)
 			return nil
 		},
+		OutcomeOf: func(string) notify.Outcome { return notify.Delivered },
 		Latest: func(model.Network, time.Time) (model.Measurements, error) {
 			return model.Measurements{Requests: model.Series{200}, Refused: model.Series{0}, Failed: model.Series{200 * s.errors}, Latency99: model.Series{10}, DiskUsed: model.Series{math.NaN()}}, nil
 		},

@@ -8,5 +8,5 @@
 //     cause many notifications.
 //   - Nobody is told of the end of an alert whose begin was silenced.
 //
-// Reading order: alerts.go, settings.go.
+// Reading order: alerts.go, settings.go, delivery.go.
 package alerts

@@ -129,7 +129,7 @@ func (a *Alerts) View(now time.Time, allowed func(instance string) bool) View {
 	filter := func(all []Alert, into *[]Alert) {
 		for _, one := range all {
 			if allowed(one.Instance) {
-				*into = append(*into, one)
+				*into = append(*into, a.withDelivery(one))
 			}
 		}
 	}

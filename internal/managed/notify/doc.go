@@ -20,6 +20,6 @@
 //
 // Goroutines: [Notifier.Run] starts one for each channel with something to deliver.
 //
-// Reading order: notify.go, channel.go, guard.go, webhook.go, webhook_body.go, email.go, email_auth.go,
-// subscription.go, subscription_limits.go.
+// Reading order: notify.go, outcome.go, channel.go, guard.go, webhook.go, webhook_body.go, email.go,
+// email_auth.go, subscription.go, subscription_limits.go.
 package notify

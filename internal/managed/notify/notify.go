@@ -116,9 +116,10 @@ type State struct {
 
 	Mail     Mail                  `json:"mail,omitzero"`
 	Channels []Channel             `json:"channels,omitempty"`
-	Waiting  map[string][]delivery `json:"waiting,omitempty"` // by channel, oldest first
-	Sent     []string              `json:"sent,omitempty"`    // ID and state of accepted notifications, oldest first
-	Results  map[string]Result     `json:"results,omitempty"` // by channel
+	Waiting  map[string][]delivery `json:"waiting,omitempty"`  // by channel, oldest first
+	Sent     []string              `json:"sent,omitempty"`     // ID and state of accepted notifications, oldest first
+	Results  map[string]Result     `json:"results,omitempty"`  // by channel
+	Outcomes map[string]Outcome    `json:"outcomes,omitempty"` // for some of Sent
 
 	// Subscriptions are not among Channels, where an earlier release would give them an administrator's reach.
 	Subscriptions []subscription `json:"subscriptions,omitempty"`
@@ -174,17 +175,17 @@ func (n *Notifier) Send(note Notification) error {
 	note.Title, note.Text = shorten(note.Title), shorten(note.Text)
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	key := note.ID + " " + note.State
-	if slices.Contains(n.state.Sent, key) {
+	if slices.Contains(n.state.Sent, note.key()) {
 		return nil
 	}
-	n.state.Sent = append(n.state.Sent, key)
-	n.state.Sent = n.state.Sent[max(len(n.state.Sent)-sentMax, 0):]
+	n.remember(note.key())
+	n.record(note, NoReceiver)
 	now := time.Now()
 	for _, c := range n.receivers() {
 		if c.wants(note) {
 			queue := append(slices.Clone(n.state.Waiting[c.ID]), delivery{Notification: note, Accepted: now, Due: now})
 			n.state.Waiting[c.ID] = queue[max(len(queue)-c.queueMax(), 0):]
+			n.record(note, Waiting)
 		}
 	}
 	n.save()
@@ -344,6 +345,7 @@ func (n *Notifier) deliver(ctx context.Context, c Channel) {
 	n.note(ctx, c, n.shownError(ctx, c, err))
 	switch {
 	case err == nil || errors.Is(err, errSomeRefused):
+		n.record(d.Notification, Delivered)
 		n.state.Waiting[c.ID] = queue[1:]
 	case errors.Is(err, errRefused):
 		n.o.Log.WarnContext(ctx, "receiver refused a notification; it is dropped", "channel", c.Name, "title", d.Title)

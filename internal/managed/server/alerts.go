@@ -63,7 +63,7 @@ func (s *Server) openAlerts(ctx context.Context, r *running) error {
 	if r.notifier, err = notify.New(ctx, o); err != nil {
 		return err
 	}
-	options := alerts.Options{Document: r.store.Document("alerts"), Notify: r.notifier.Send, Latest: r.history.Latest, Log: s.log}
+	options := alerts.Options{Document: r.store.Document("alerts"), Notify: r.notifier.Send, OutcomeOf: r.notifier.OutcomeOf, Latest: r.history.Latest, Log: s.log}
 	if on(s.Config.Portal) {
 		options.Portal = r.url + "/portal/"
 	}

@@ -123,8 +123,8 @@ func (u *upgrade) wantReleasedState(waiting int) {
 	t := u.t
 	t.Helper()
 	v := u.r.alerts.View(time.Time{}, func(string) bool { return true })
-	if len(v.Silences) != 1 || len(v.Active) != 1 || v.Active[0].Rule != "SynodDiskNearlyFull" || !v.Active[0].Told {
-		t.Errorf("got %+v, want a silence, and an alert of which people know", v)
+	if len(v.Silences) != 1 || len(v.Active) != 1 || v.Active[0].Rule != "SynodDiskNearlyFull" || v.Active[0].Delivery != notify.Waiting {
+		t.Errorf("got %+v, want a silence, and an alert whose notification waits", v)
 	}
 	// A setting is lost if its rule gets another name.
 	if !slices.ContainsFunc(v.Rules, func(r alerts.RuleView) bool { return len(r.Settings) == 1 }) {

@@ -29,6 +29,20 @@ import {
 } from '../../ui/ui'
 
 const toneOf = (a: Alert): [Tone, string] => (a.severity === 'Error' ? ['failed', 'Urgent'] : ['attention', 'Warning'])
+const deliveries: Record<NonNullable<Alert['delivery']>, [Tone, string]> = {
+  delivered: ['healthy', 'Yes'],
+  waiting: ['attention', 'Not yet'],
+  failed: ['failed', 'No: failed'],
+  noReceiver: ['attention', 'No: no receiver'],
+  silenced: ['stopped', 'No: silenced'],
+  unknown: ['unknown', 'Not known'],
+}
+const notified: Column<Alert> = {
+  kind: 'status',
+  name: 'Notified',
+  value: a => deliveries[a.delivery ?? 'unknown'],
+  width: 160,
+}
 const unitOf = (r: Rule) => ({ errors: '%', latency: 'ms', disk: '%' })[r.measure ?? 'errors']
 const limitOf = (r: Rule, s: Setting) =>
   r.measure ? number(r.measure === 'latency' ? s.above : (s.above ?? 0) * 100, unitOf(r)) : '–'
@@ -89,13 +103,7 @@ export function Alerts() {
                 },
                 { kind: 'status', name: 'Severity', value: toneOf },
                 { kind: 'time', name: 'Began', value: a => a.beganAt },
-                {
-                  kind: 'text',
-                  name: 'Notified',
-                  value: a => (!a.told ? 'silenced' : d.channels.length ? 'yes' : 'nobody'),
-                  width: 100,
-                  extra: true,
-                },
+                notified,
               ]}
             />
           </Panel>
@@ -120,6 +128,7 @@ export function Alerts() {
                   value: a => duration((Date.parse(a.endedAt!) - Date.parse(a.beganAt)) / 1000),
                   width: 110,
                 },
+                notified,
               ]}
             />
           </Panel>
