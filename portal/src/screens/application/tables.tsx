@@ -57,13 +57,13 @@ export function LedgerGaps({ reach }: { reach: api.Reach }) {
       )}
       {!!reach.pruned && (
         <Notice tone="attention">
-          Members have voted for retention. Rows that the application last wrote up to entry {reach.pruned} still exist,
-          but are missing here.
+          Members have voted for retention. Rows that the application last wrote up to transaction {reach.pruned} still
+          exist, but are missing here.
         </Notice>
       )}
       {reach.first > 1 && (
         <Notice tone="attention">
-          The nodes have the ledger from entry {reach.first} on. What was written before is missing.
+          The nodes have the ledger from transaction {reach.first} on. What was written before is missing.
         </Notice>
       )}
     </>
@@ -102,7 +102,7 @@ export function Tables({ n }: PageProps) {
       {page && <LedgerGaps reach={page} />}
       {!!page?.since && page.at !== page.last && (
         <Notice tone="info">
-          This table's history is kept from entry {page.since} on. For earlier states, download the ledger.
+          This table's history is kept from transaction {page.since} on. For earlier states, download the ledger.
         </Notice>
       )}
       {page && (

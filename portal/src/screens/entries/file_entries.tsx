@@ -1,5 +1,6 @@
 // The entries that record a file, each verified by its receipt.
 import { useInfiniteQuery } from '@tanstack/react-query'
+import { Link } from 'wouter'
 import type { Pin } from '../../crypto/db'
 import { Button, Facts, Loading, Notice, ProblemView, plain } from '../../ui/ui'
 import { factsOf, startOf } from '../../verify/contents'
@@ -24,11 +25,22 @@ export function EarlierEntries({ digest, ...source }: Source & { digest: FileDig
     gcTime: 0,
   })
   const entries = q.data?.pages.flatMap(page => page.entries) ?? []
+  const horizon = q.data?.pages.at(-1)?.horizon
+  const hasNone = q.isSuccess && !entries.length && !q.hasNextPage
   return (
     <>
       {q.isPending && <Loading what="earlier entries" />}
-      {q.isSuccess && !entries.length && !q.hasNextPage && (
-        <Notice tone="info">The node lists no entry with this digest.</Notice>
+      {hasNone && !horizon && <Notice tone="info">The node lists no entry with this digest.</Notice>}
+      {horizon && (
+        <Notice tone="info">
+          {hasNone ? (
+            <b>This file may have had an entry that is deleted.</b>
+          ) : (
+            'This file may have had earlier entries.'
+          )}{' '}
+          Retention has deleted the entries up to transaction {plain(horizon)}. If you have saved a receipt,{' '}
+          <Link href="/verify">verify the file with it</Link>.
+        </Notice>
       )}
       {entries.map(entry => (
         <FileEntry key={entry.transactionId} {...source} entry={entry} />

@@ -135,3 +135,10 @@ test('a user’s ID comes from one certificate, in PEM or DER', async () => {
   await expect(idIn(pem + pem)).rejects.toThrow('2 certificates')
   await expect(idIn(encodePEM('PRIVATE KEY', der))).rejects.toThrow('private key')
 })
+
+test('a list and a search say up to where retention has deleted', async () => {
+  const none = { entries: [], state: 'Ready' }
+  const { ledger } = scripted(ok(none, { 'x-synod-horizon': '2.41' }), ok({ ...none, horizon: '2.41' }))
+  expect((await ledger.find(digest, '', signal)).horizon).toBe('2.41')
+  expect((await ledger.find(digest, '', signal)).horizon).toBeUndefined()
+})

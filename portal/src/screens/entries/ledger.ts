@@ -52,6 +52,7 @@ export interface Page {
   entries: LedgerEntry[]
   nextLink?: string
   state: string
+  horizon?: string // retention has deleted the entries up to this transaction
 }
 
 export type Draft = Required<Pick<LedgerEntry, 'collectionId' | 'contents' | 'tags'>>
@@ -143,7 +144,8 @@ export class Ledger {
       signal.throwIfAborted()
       const whole = await this.get(sized(link, size))
       // JSON can make contents six times as long. One entry always fits.
-      const page = bodyOf<Page>(whole.cut ? await this.get(sized(link, 1)) : whole)
+      const response = whole.cut ? await this.get(sized(link, 1)) : whole
+      const page = { ...bodyOf<Page>(response), horizon: response.headers['x-synod-horizon'] }
       if (needsMetadata(first) && page.entries.some(e => !e.writer)) throw new Error(OLD_NODE)
       const loading = page.state === 'Loading'
       if (page.entries.length || !(page.nextLink || loading)) return page

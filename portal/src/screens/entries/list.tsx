@@ -1,6 +1,7 @@
 // One page of a ledger's entries, the newest first.
 import { useQuery } from '@tanstack/react-query'
 import { useEffect, useState } from 'react'
+import { Link } from 'wouter'
 import type { Held } from '../../crypto/keys'
 import type { PageProps } from '../../network/page'
 import { useParameters } from '../../ui/picker'
@@ -57,11 +58,13 @@ export function List({ ledger, user, appended, ...page }: Props) {
         <NoRole n={page.n} user={user} />
       </>
     )
-  const { entries = [], nextLink } = q.data ?? {}
+  const { entries = [], nextLink, horizon } = q.data ?? {}
   const filtered = links[0] !== firstLink(ALL)
   const empty =
     links.length > 1 || filtered ? (
       <EmptyState slim>No {links.length > 1 ? 'older' : 'matching'} entries.</EmptyState>
+    ) : horizon ? (
+      <EmptyState slim>No entries are left.</EmptyState>
     ) : (
       <EmptyState
         icon="entries"
@@ -127,6 +130,12 @@ export function List({ ledger, user, appended, ...page }: Props) {
       {q.isPending && slow !== link && <Loading what="the entries" />}
       {q.isPending && slow === link && <Notice tone="working">The node is loading the ledger’s history…</Notice>}
       <ReadState q={q} />
+      {horizon && (
+        <Notice tone="info">
+          Retention has deleted the entries up to transaction {plain(horizon)}. Their saved receipts still{' '}
+          <Link href="/verify">verify</Link>.
+        </Notice>
+      )}
       {q.data && (
         <Table
           label="Entries"
