@@ -210,7 +210,7 @@ func TestRetentionErasesDeletedValuesAndKeepsTheRest(t *testing.T) {
 	if got := w.deleteNamedBackups(deletion); !slices.Contains(got, second.Share) || slices.Contains(got, last.Share) {
 		t.Errorf("the status has named %q, want %s, and not %s", got, second.Share, last.Share)
 	}
-	const promise = `^Rows deleted before \d{4}-\d\d-\d\d \S+ UTC are on no node and in none of this network's backups on this server\.$`
+	const promise = `^Rows deleted up to transaction \d+ \(signed at \d{4}-\d\d-\d\d \S+ UTC\) are on no node and in none of this network's backups on this server\.$`
 	if c := w.network("net1").Condition(model.ConditionHistoryErased); !regexp.MustCompile(promise).MatchString(c.Message) {
 		t.Errorf("got %q, want %s", c.Message, promise)
 	}

@@ -34,7 +34,7 @@ const (
 	ConditionDisksDurable = "DisksDurable"
 	// ConditionDisksKept exists, and is True, while kept disks may have data that the network lacks.
 	ConditionDisksKept = "DisksKept"
-	// ConditionHistoryErased exists once members have voted for retention. Its message has the date before which deleted
+	// ConditionHistoryErased exists once members have voted for retention. Its message says up to where deleted
 	// rows are gone, or the copy that still has them.
 	ConditionHistoryErased = "HistoryErased"
 	// ConditionStalled exists, and is True, while a step keeps failing. Its message has the last error.

@@ -1,8 +1,10 @@
 package historical
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
 	"synod"
@@ -43,42 +45,25 @@ func (h *History) CountKept(ctx context.Context, from, to synod.SeqNo, each func
 	return nil
 }
 
-// SignatureTime returns the time of the last signature up to a committed transaction, in seconds since 1970. It is 0 if
-// there is no signature, or if that one has no time.
+// SignatureTime returns when a committed transaction was signed, in seconds since 1970. That is the time of the first
+// signature from this transaction on, or 0 if that one has no time.
 func (h *History) SignatureTime(ctx context.Context, seqno synod.SeqNo) (int64, error) {
-	for length := synod.SeqNo(1); seqno > 0; length *= 4 {
-		length = min(length, seqno)
-		found, err := h.lastSignature(ctx, seqno-length+1, seqno)
+	last := h.cfg.Committed().SeqNo
+	for from, length := seqno, synod.SeqNo(1); from <= last && ctx.Err() == nil; length = min(4*length, last) {
+		r, err := h.remaining(from, min(from+length-1, last))
+		if err == nil {
+			err = h.cover(r.entries) // else the host could make a signature look like another entry
+		}
 		if err != nil {
 			return 0, h.explain(err)
 		}
-		if found != nil {
-			return timeOf(found)
-		}
-		seqno -= length
-	}
-	return 0, nil
-}
-
-// lastSignature returns the last signature from..to, or nil. It verifies the other entries too, or the host could make
-// a signature look like one of them.
-func (h *History) lastSignature(ctx context.Context, from, to synod.SeqNo) (found *ledger.Entry, _ error) {
-	for from <= to && ctx.Err() == nil {
-		r, err := h.remaining(from, to)
-		if err == nil {
-			err = h.cover(r.entries)
-		}
-		if err != nil {
-			return nil, err
-		}
-		for _, e := range r.entries {
-			if e.IsSignature() {
-				found = e
-			}
+		i := slices.IndexFunc(r.entries, (*ledger.Entry).IsSignature)
+		if i >= 0 {
+			return timeOf(r.entries[i])
 		}
 		from = r.upTo + 1
 	}
-	return found, ctx.Err()
+	return 0, cmp.Or(ctx.Err(), fmt.Errorf("no committed signature covers transaction %d", seqno))
 }
 
 func timeOf(signature *ledger.Entry) (int64, error) {

@@ -180,10 +180,10 @@ func TestCountAndTimeAreVerified(t *testing.T) {
 	if !slices.Equal(kept, []synod.SeqNo{1, 10, 20, 30}) {
 		t.Errorf("got %v, want the first entry and three signatures", kept)
 	}
-	for seqno, isSigned := range map[synod.SeqNo]bool{9: false, 10: true, 39: true} {
+	for seqno, signature := range map[synod.SeqNo]int64{2: 10, 9: 10, 10: 10, 11: 20, 39: 40} {
 		at, err := h.SignatureTime(t.Context(), seqno)
-		if err != nil || (at > 0) != isSigned {
-			t.Errorf("up to %d: got the time %d and %v", seqno, at, err)
+		if err != nil || at != longLedgerBegan.Unix()+signature {
+			t.Errorf("transaction %d: got the time %d and %v, want that of signature %d", seqno, at, err, signature)
 		}
 	}
 	// The host makes a kept entry look like one of an application.

@@ -61,7 +61,8 @@ func newLongLedger(t testing.TB, signatures int, batch synod.SeqNo, coseOnly boo
 	cert := testkit.Must(identity.Endorse(testkit.Must(identity.NewCSR(key, "CN=Node", nil)), l.key, l.cert, time.Now(), 1))
 	l.signer = tree.Signer{
 		NodeID: identity.NodeIDOf(&key.PublicKey), NodeKey: key, NodeCert: func() string { return cert }, ServiceKey: l.key,
-		ServiceKID: identity.ServiceKID(&l.key.PublicKey), Now: time.Now, COSEOnly: func() bool { return coseOnly },
+		ServiceKID: identity.ServiceKID(&l.key.PublicKey), COSEOnly: func() bool { return coseOnly },
+		Now: func() time.Time { return longLedgerBegan.Add(time.Duration(l.last.SeqNo+1) * time.Second) }, //nolint:gosec // a small seqno
 	}
 	l.add(0, writeOf(tables.Service, tables.UnitKey(), testkit.Must(json.Marshal(tables.ServiceInfo{Cert: identity.CertPEM(l.cert.Raw), Status: tables.ServiceOpen}))))
 	const chunkBytes = 5 << 20
@@ -345,3 +346,6 @@ func TestTreeBeforeACatchUpProvesNothingAfterIt(t *testing.T) {
 		}
 	})
 }
+
+// longLedgerBegan is the time of transaction 0. Each further one takes a second.
+var longLedgerBegan = time.Now()

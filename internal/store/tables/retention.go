@@ -21,7 +21,7 @@ type RetentionPolicy struct {
 // HorizonRecord is the row of Horizon. It only moves forward.
 type HorizonRecord struct {
 	SeqNo synod.SeqNo `json:"seqno"` // up to here, the service keeps no transactions of applications
-	Time  int64       `json:"time"`  // seconds since 1970 of the last signature up to SeqNo, or 0 if it has no time
+	Time  int64       `json:"time"`  // seconds since 1970 at which SeqNo was signed, or 0 if unknown; up to 0.6.0, of the last signature up to SeqNo
 	Kept  uint64      `json:"kept"`  // how many transactions from 1 to SeqNo are kept
 }
 

@@ -36,8 +36,8 @@ func TestHistoryErasedNeverClaimsMoreThanIsKnown(t *testing.T) {
 		promises bool
 		says     string
 	}{
-		"all is gone":       {cut, clean, false, "True Erased", true, "before 1970-01-01 01:23:20 UTC"},
-		"a period":          {period, lagging, false, "True Erased", true, "before 1970-01-01 00:01:00 UTC"},
+		"all is gone":       {cut, clean, false, "True Erased", true, "50 (signed at 1970-01-01 01:23:20 UTC)"},
+		"a period":          {period, lagging, false, "True Erased", true, "20 (signed at 1970-01-01 00:01:00 UTC)"},
 		"an earlier cut":    {cut, lagging, false, "False InBackup", true, "Later ones may still be in the backup b"},
 		"a whole backup":    {period, old, false, "False InBackup", false, "the backup b"},
 		"old disks":         {cut, clean, true, "False OnKeptDisks", false, "disks"},

@@ -18,7 +18,7 @@ const LedgerNote = "Names of collections, tags and digests of sources stay."
 // Subject names what goes, at the beginning of a sentence.
 type Subject struct {
 	All   string
-	dated string // a time or a transaction follows
+	dated string // a transaction follows
 }
 
 // The subjects. The ready-made ledger deletes no rows: its entries are the transactions that go.
@@ -35,12 +35,14 @@ func SubjectOf(isLedger bool) Subject {
 	return Rows
 }
 
-// Before names the part up to a place in the ledger: by its time, or by its transaction if the time is 0.
+// Before names the part up to a transaction, with the time of its signature unless that is 0. The time alone would claim
+// too much: the same signature can cover later transactions, which stay.
 func (s Subject) Before(seqno synod.SeqNo, seconds int64) string {
+	part := fmt.Sprintf("%s up to transaction %d", s.dated, seqno)
 	if seconds == 0 {
-		return fmt.Sprintf("%s up to transaction %d", s.dated, seqno)
+		return part
 	}
-	return s.dated + " before " + words.Instant(time.Unix(seconds, 0))
+	return part + " (signed at " + words.Instant(time.Unix(seconds, 0)) + ")"
 }
 
 // loggedID matches a node's ID as its log has it.

@@ -17,15 +17,15 @@ func TestOnlyWhatAllNodesHaveErasedCounts(t *testing.T) {
 	done := answer(nodewire.Retention{PeriodSeconds: 30 * day, Horizon: 90, HorizonTime: 2 * day, Erased: 90, ErasedTime: 2 * day})
 	done.Name = "node 1"
 	for want, other := range map[string]erasure.Node{
-		"Rows deleted before 1970-01-03 00:00:00 UTC are on no node.":                                                 done,
-		"Deleted rows are not yet known to be gone. They may still be on node 2, which could not be asked.":           {Name: "node 2"},
-		"Deleted rows are not yet known to be gone. Rows deleted before 1970-01-03 00:00:00 UTC are still on node 2.": {Name: "node 2", Responded: true},
+		"Rows deleted up to transaction 90 (signed at 1970-01-03 00:00:00 UTC) are on no node.":                                                 done,
+		"Deleted rows are not yet known to be gone. They may still be on node 2, which could not be asked.":                                     {Name: "node 2"},
+		"Deleted rows are not yet known to be gone. Rows deleted up to transaction 90 (signed at 1970-01-03 00:00:00 UTC) are still on node 2.": {Name: "node 2", Responded: true},
 
-		"Rows deleted before 1970-01-02 00:00:00 UTC are on no node. Rows deleted before 1970-01-03 00:00:00 UTC are still on node 2, " +
+		"Rows deleted up to transaction 40 (signed at 1970-01-02 00:00:00 UTC) are on no node. Rows deleted up to transaction 90 (signed at 1970-01-03 00:00:00 UTC) are still on node 2, " +
 			"in files that it may not remove: /old/ledger_41-90.committed.": answer(nodewire.Retention{
 			PeriodSeconds: 30 * day, Horizon: 90, HorizonTime: 2 * day, Erased: 40, ErasedTime: day, Copies: []string{"/old/ledger_41-90.committed"},
 		}),
-		"Rows deleted up to transaction 40 are on no node. Rows deleted before 1970-01-03 00:00:00 UTC are still on node 2. " +
+		"Rows deleted up to transaction 40 are on no node. Rows deleted up to transaction 90 (signed at 1970-01-03 00:00:00 UTC) are still on node 2. " +
 			"Retention waits on node 2: it has no snapshot.": answer(nodewire.Retention{Horizon: 40, Erased: 40, Waiting: "it has no snapshot"}),
 	} {
 		want += " Transactions go after 30 days."
