@@ -103,7 +103,10 @@ api:
     requests: {cpu: 50m, memory: 128Mi}
     limits: {memory: 512Mi}
   nodeSelector: {}
-  tolerations: []
+  # As for the operator. The new pod starts only if the disk can follow it to another machine.
+  tolerations:
+    - {key: node.kubernetes.io/unreachable, operator: Exists, effect: NoExecute, tolerationSeconds: 30}
+    - {key: node.kubernetes.io/not-ready, operator: Exists, effect: NoExecute, tolerationSeconds: 30}
   affinity: {}
   priorityClassName: ""
   # For example the role of a backup store with auth=web-identity.

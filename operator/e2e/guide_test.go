@@ -59,10 +59,9 @@ func TestGuideLeadsToTheFirstWrite(t *testing.T) {
 	s.follow(install, ledger+blocks("Check what the cluster has founded", 1)[0]+"synod entry list --as member0 | grep hello\n")
 
 	s.kubectl("delete", "snet/bank", "--namespace=default")
-	s.kubectl("delete", "pvc", "--all", "--namespace=default")
 	application := strings.NewReplacer("kind: ledger", "application: sample", "synod entry", "# synod entry").Replace(ledger)
 	path, _, _ := strings.Cut(install, "\n")
-	s.follow(path+"\n", application+blocks("Choose what it runs", 1)[0])
+	s.follow(path+"\n", "kubectl synod disks delete bank --yes\n"+application+blocks("Choose what it runs", 1)[0])
 }
 
 // registry starts a registry, and returns the address that it has on this computer and on each machine.

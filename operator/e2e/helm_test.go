@@ -74,6 +74,11 @@ func TestHelmUpgradesARelease(t *testing.T) {
 		t.Errorf("deleting the network: got %v, want that it is still protected", err)
 	}
 
+	for _, volume := range strings.Fields(s.kubectl("get", "pvc", "-o", "jsonpath={.items[*].spec.volumeName}")) {
+		s.kubectl("wait", "--for=jsonpath={.spec.persistentVolumeReclaimPolicy}=Retain", "pv/"+volume)
+	}
+	s.refusesDeletion("namespace", "synod")
+
 	pod := s.podOf("bank", "Backup")
 	l.event("the new operator replaces a node of "+release, func() {
 		s.kubectl("delete", "pod", pod, "--grace-period=0", "--force")

@@ -63,24 +63,19 @@ func TestRestoredNamespaceKeepsItsData(t *testing.T) {
 	s.tracksOnlyTheNetwork()
 	claims, others := s.backUp()
 	volumes := strings.Fields(s.kubectl("get", "pvc", "-o", "jsonpath={.items[*].spec.volumeName}"))
-	patchVolumes := func(kind, patch string) {
-		for _, volume := range volumes {
-			s.kubectl("patch", "pv", volume, "--type="+kind, "-p", patch)
-		}
-	}
-	patchVolumes("merge", `{"spec":{"persistentVolumeReclaimPolicy":"Retain"}}`) // it stands for snapshots of the volumes
-	s.looks(progressing, s.change("bank", `"deleteProtection":false`))           // the status is of the earlier spec
+	s.looks(progressing, s.change("bank", `"deleteProtection":false`)) // the status is of the earlier spec
 	s.wait("the namespace is deleted", func() error {
 		_, err := s.Kubectl(t.Context(), "delete", "namespace", s.namespace, "--ignore-not-found", "--timeout=2m")
 		return err
 	})
 	l.stop()
 
-	patchVolumes("json", `[{"op":"remove","path":"/spec/claimRef/uid"}]`)
+	for _, volume := range volumes { // the operator has kept them. They stand for Velero's snapshots
+		s.kubectl("patch", "pv", volume, "--type=json", "-p", `[{"op":"remove","path":"/spec/claimRef/uid"}]`)
+	}
 	s.kubectl("create", "namespace", s.namespace)
 	s.restoreAll(claims)
 	s.kubectl("wait", "--for=jsonpath={.status.phase}=Bound", "pvc", "--all", "--timeout=2m")
-	patchVolumes("merge", `{"spec":{"persistentVolumeReclaimPolicy":"Delete"}}`)
 	s.looks(progressing, s.restoreAll(others)["Network"]) // the operator has not seen it yet
 	s.says("bank", "kubectl synod recover")
 	s.becomes("bank", progressing)
@@ -99,6 +94,7 @@ func TestRestoredNamespaceKeepsItsData(t *testing.T) {
 		}
 		return nil
 	})
+	s.kubectl(append([]string{"wait", "--for=delete", "--timeout=2m", "pv"}, volumes...)...)
 	s.change("bank", `"deleteProtection":false`)
 }
 

@@ -105,6 +105,7 @@ func TestSecondOperatorWaits(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	s.kubectl("annotate", "namespace", s.namespace, "managed.synod/allow-key-loss=true") // else the test's namespace cannot be deleted
 	manifests := strings.Join(objects, "---\n")
 	if err := s.Apply(t.Context(), manifests); err != nil {
 		t.Fatal(err)

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"synod/internal/lab/testkit"
 	"synod/internal/lab/testkit/tier"
 )
 
@@ -57,7 +58,7 @@ func TestResumeUsesBestDisk(t *testing.T) {
 
 	s.kubectl("apply", "-f", "testdata/network.yaml")
 	s.says("bank", "this network has started empty")
-	s.kubectl("delete", "pvc", "--selector=managed.synod/retained,managed.synod/network=bank")
+	testkit.Must(s.plugin("disks", "delete", "bank", "--yes"))
 	s.wait("the warning ends with the disks", func() error {
 		if status, err := s.plugin("status", "bank"); err != nil || strings.Contains(status, "DisksKept") {
 			return fmt.Errorf("%s (%w)", status, err)

@@ -163,6 +163,7 @@ func explainFoundDisks(w io.Writer, net *networkResource) {
 	fmt.Fprintf(w, "%s has found disks that it did not create.\n%s\n", net.Name, model.FoundDisksWarning)
 	fmt.Fprintln(w, "If the node that started the service still runs, the service keeps running. Otherwise, all nodes stop, and it restarts from the longest ledger.")
 	fmt.Fprintln(w, model.RecoveryWarning)
+	fmt.Fprintln(w, model.SealedResumeWarning)
 }
 
 // shareholders counts the members that the network was made with who hold recovery shares.

@@ -99,6 +99,7 @@ const (
 	ReasonNotRead      = "NotRead"      // a recovery has continued without the disks
 	ReasonReplaced     = "Replaced"     // a user has given them up, by a restore in place
 	ReasonStartedEmpty = "StartedEmpty" // they are of a deleted network with the same name
+	ReasonUnclaimed    = "Unclaimed"    // they are volumes of Kubernetes whose claims were deleted
 )
 
 // RecoveryWarning is what users read before they recover a network.
@@ -109,6 +110,11 @@ only on disks that cannot be read now. Such disks are kept until you delete them
 const FoundDisksWarning = `Go on only if the disks are the newest copy, and their service runs nowhere else.
 An old copy lacks the later transactions, and beside a running original there
 would be two services with different data.`
+
+// SealedResumeWarning corrects what users expect of a recovery: that members check it.
+const SealedResumeWarning = `If members have allowed sealed resume, no member is asked. The service opens by
+itself with its earlier certificate, and the transactions that the disks lack
+are lost, even committed ones.`
 
 // ReasonFetching is the reason of ConditionLedgerWhole while nodes fetch what they lack.
 const ReasonFetching = "Fetching"

@@ -28,6 +28,11 @@ func (w *worker) observeErasure(ctx context.Context, o *plan.Observed) error {
 	// The disks of a deleted network with this name count even if this one continues from them.
 	reason, _, err := w.m.o.Driver.KeptDisks(ctx, w.name, true)
 	o.HasOldDisks = reason != "" || o.SetAside
+	retaining, ok := w.m.o.Driver.(driver.Retaining)
+	if ok && err == nil && !o.HasOldDisks {
+		o.HasOldDisks, err = retaining.HasOtherCopies(ctx, w.name)
+	}
+	o.HasOldDisks = o.HasOldDisks || err != nil
 	return err
 }
 

@@ -90,7 +90,7 @@ const (
 	AnnotationDeleted = Group + "/deleted"
 	// AnnotationRestore has the backup that replaces the network's data, JSON, or null.
 	AnnotationRestore = Group + "/restore"
-	// AnnotationRecord has the first record of an operation, JSON.
+	// AnnotationRecord has the first record of an Operation, or the result of a Backup, JSON.
 	AnnotationRecord = Group + "/record"
 )
 
@@ -98,6 +98,10 @@ const (
 const (
 	// AnnotationNode has the operator's own record of a node. It is on the node's disk.
 	AnnotationNode = Group + "/node"
+	// AnnotationClaim is on a node's PersistentVolume, beside LabelNetwork: what its claim was, JSON.
+	AnnotationClaim = Group + "/claim"
+	// AnnotationDelete is on a retained disk. "true" asks the operator to delete it with its volume.
+	AnnotationDelete = Group + "/delete"
 	// AnnotationReplace is on a node's pod. "true" asks the operator to replace the node.
 	AnnotationReplace = Group + "/replace"
 	// AnnotationSettings is on a node's pod: a hash of the settings with which it was made.

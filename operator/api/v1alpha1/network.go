@@ -146,8 +146,8 @@ type NetworkSpec struct {
 	// +optional
 	Service ServiceSpec `json:"service,omitempty"`
 
-	// DeletionPolicy: with Retain, the disks of a deleted network stay, and a new network can be
-	// recovered from them (restoreFrom.retained). With Delete, they are removed.
+	// DeletionPolicy: with Retain, the disks stay when the network or its namespace is deleted, and a new
+	// network can be recovered from them (restoreFrom.retained). With Delete, they are removed.
 	// +kubebuilder:validation:Enum=Retain;Delete
 	// +kubebuilder:default=Retain
 	// +optional
@@ -307,7 +307,7 @@ type NetworkStatus struct {
 	// ObservedTime is when the Kubernetes operator wrote this status. It does so at least every five minutes.
 	// +optional
 	ObservedTime *metav1.Time `json:"observedTime,omitempty"`
-	// State summarizes the network: Creating, Updating, Active, Paused, Deleting or Failed.
+	// State summarizes the network: Creating, Updating, Active, Paused, Waiting, Deleting or Failed.
 	// +optional
 	State string `json:"state,omitempty"`
 	// Conditions are those of the management API, such as Available, Degraded, QuorumAtRisk and

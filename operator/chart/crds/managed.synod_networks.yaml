@@ -187,8 +187,8 @@ spec:
               deletionPolicy:
                 default: Retain
                 description: |-
-                  DeletionPolicy: with Retain, the disks of a deleted network stay, and a new network can be
-                  recovered from them (restoreFrom.retained). With Delete, they are removed.
+                  DeletionPolicy: with Retain, the disks stay when the network or its namespace is deleted, and a new
+                  network can be recovered from them (restoreFrom.retained). With Delete, they are removed.
                 enum:
                 - Retain
                 - Delete
@@ -1766,7 +1766,7 @@ spec:
                 type: string
               state:
                 description: 'State summarizes the network: Creating, Updating, Active,
-                  Paused, Deleting or Failed.'
+                  Paused, Waiting, Deleting or Failed.'
                 type: string
               waiting:
                 description: Waiting says for whom a recovery waits. It is missing

@@ -13,6 +13,13 @@ app.kubernetes.io/instance: {{ (index . 0).Release.Name }}
 app.kubernetes.io/component: {{ index . 1 }}
 {{- end }}
 
+{{/* Annotations of an object that Helm, Argo CD and Flux keep when the chart is removed. */}}
+{{- define "synod.kept" -}}
+helm.sh/resource-policy: keep
+argocd.argoproj.io/sync-options: Prune=false,Delete=false
+kustomize.toolkit.fluxcd.io/prune: disabled
+{{- end }}
+
 {{/* The name of an image. Arguments: the root, and the values of the image. */}}
 {{- define "synod.image" -}}
 {{- $root := index . 0 }}{{ $image := index . 1 -}}

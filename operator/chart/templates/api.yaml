@@ -34,10 +34,7 @@ metadata:
   name: {{ $name }}
   namespace: {{ .Release.Namespace }}
   labels: {{- include "synod.labels" $all | nindent 4 }}
-  annotations:
-    helm.sh/resource-policy: keep
-    argocd.argoproj.io/sync-options: Prune=false,Delete=false
-    kustomize.toolkit.fluxcd.io/prune: disabled
+  annotations: {{- include "synod.kept" . | nindent 4 }}
 spec:
   accessModes: [ReadWriteOnce]
   {{- with .Values.api.storage.className }}

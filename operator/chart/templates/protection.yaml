@@ -1,5 +1,6 @@
 {{- if not (include "synod.isSeat" .) -}}
 {{- $labels := include "synod.labels" (list . "operator") -}}
+# The policies that protect data stay when the chart is removed, as the networks do.
 # Refuses to delete protected networks. Kubernetes cannot undo a deletion, so the operator could only delay it.
 # A network cannot outlive its namespace.
 apiVersion: admissionregistration.k8s.io/v1
@@ -7,6 +8,7 @@ kind: ValidatingAdmissionPolicy
 metadata:
   name: {{ .Release.Name }}-protection
   labels: {{- $labels | nindent 4 }}
+  annotations: {{- include "synod.kept" $ | nindent 4 }}
 spec:
   failurePolicy: Fail
   matchConstraints:
@@ -25,6 +27,7 @@ kind: ValidatingAdmissionPolicyBinding
 metadata:
   name: {{ .Release.Name }}-protection
   labels: {{- $labels | nindent 4 }}
+  annotations: {{- include "synod.kept" $ | nindent 4 }}
 spec:
   policyName: {{ .Release.Name }}-protection
   validationActions: [Deny]
@@ -35,6 +38,7 @@ kind: ValidatingAdmissionPolicy
 metadata:
   name: {{ .Release.Name }}-namespace-protection
   labels: {{- $labels | nindent 4 }}
+  annotations: {{- include "synod.kept" $ | nindent 4 }}
 spec:
   # A fault of this policy must not block all namespaces of the cluster. The next policy still keeps the disks then.
   failurePolicy: Ignore
@@ -57,8 +61,10 @@ kind: ValidatingAdmissionPolicy
 metadata:
   name: {{ .Release.Name }}-disk-protection
   labels: {{- $labels | nindent 4 }}
+  annotations: {{- include "synod.kept" $ | nindent 4 }}
 spec:
-  failurePolicy: Fail
+  # This policy can outlast the definition of its parameter, and must not block claims then. Their volumes still stay.
+  failurePolicy: Ignore
   paramKind: {apiVersion: managed.synod/v1alpha1, kind: Network}
   matchConstraints:
     objectSelector:
@@ -89,9 +95,102 @@ kind: ValidatingAdmissionPolicyBinding
 metadata:
   name: {{ $.Release.Name }}-{{ . }}-protection
   labels: {{- $labels | nindent 4 }}
+  annotations: {{- include "synod.kept" $ | nindent 4 }}
 spec:
   policyName: {{ $.Release.Name }}-{{ . }}-protection
   paramRef: {selector: {}, parameterNotFoundAction: Allow}
   validationActions: [Deny]
 {{- end }}
+---
+# Refuses to delete or replace the keys of the operator member, also with their namespace. They can be the only way to a
+# network's recovery share, even after the network has gone and has left disks or backups.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: {{ .Release.Name }}-key-protection
+  labels: {{- $labels | nindent 4 }}
+  annotations: {{- include "synod.kept" $ | nindent 4 }}
+spec:
+  failurePolicy: Fail
+  matchConstraints:
+    namespaceSelector:
+      matchLabels: {kubernetes.io/metadata.name: {{ .Release.Namespace | quote }}}
+    resourceRules:
+      - apiGroups: [""]
+        apiVersions: [v1]
+        operations: [DELETE, UPDATE]
+        resources: [secrets]
+      - apiGroups: [""]
+        apiVersions: [v1]
+        operations: [DELETE]
+        resources: [namespaces]
+  matchConditions:
+    # The deletion of a collection has no name in its request.
+    - name: the-keys
+      expression: "request.resource.resource == 'namespaces' || oldObject.metadata.name == 'synod-operator-member'"
+  variables:
+    - name: home
+      expression: "request.resource.resource == 'namespaces' ? dyn(oldObject.metadata) : dyn(namespaceObject.metadata)"
+    - name: allowed
+      expression: "has(variables.home.deletionTimestamp) || variables.home.?annotations[?'managed.synod/allow-key-loss'].orValue('') == 'true'"
+  validations:
+    - expression: "variables.allowed || request.operation == 'UPDATE' && dyn(object).?data == dyn(oldObject).?data"
+      message: >-
+        the Secret synod-operator-member is protected from deletion, because it can hold the only recovery share of a network, its disks and its backups.
+        Save a copy, and then run: kubectl annotate namespace {{ .Release.Namespace }} managed.synod/allow-key-loss=true
+      reason: Forbidden
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: {{ .Release.Name }}-key-protection
+  labels: {{- $labels | nindent 4 }}
+  annotations: {{- include "synod.kept" $ | nindent 4 }}
+spec:
+  policyName: {{ .Release.Name }}-key-protection
+  validationActions: [Deny]
+---
+# RBAC cannot limit the operator's right to patch volumes. Without this policy, it could give itself any volume of the cluster.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: {{ .Release.Name }}-volume-limits
+  labels: {{- $labels | nindent 4 }}
+spec:
+  failurePolicy: Fail
+  matchConstraints:
+    resourceRules:
+      - apiGroups: [""]
+        apiVersions: [v1]
+        operations: [UPDATE]
+        resources: [persistentvolumes]
+  matchConditions:
+    - name: the-operator
+      expression: "request.userInfo.username == 'system:serviceaccount:{{ .Release.Namespace }}:{{ .Release.Name }}-operator'"
+  variables:
+    - {name: before, expression: "dyn(oldObject.spec)"}
+    - {name: after, expression: "dyn(object.spec)"}
+  validations:
+    - expression: >-
+        variables.before.all(k, k in variables.after) &&
+        variables.after.all(k, k == 'persistentVolumeReclaimPolicy' || k in variables.before && variables.after[k] == variables.before[k])
+      message: "in the spec of a volume, the operator may change only the reclaim policy"
+      reason: Forbidden
+    - expression: "oldObject.status.phase == 'Bound' || oldObject.metadata.?labels[?'managed.synod/network'].hasValue()"
+      message: "the operator may not change a volume that has no claim, unless it is a node's"
+      reason: Forbidden
+    {{- with .Values.namespaces }}
+    - expression: {{ printf "oldObject.spec.?claimRef.?namespace.orValue('') in %s" (toJson .) | quote }}
+      message: "the operator may change only the volumes of its namespaces"
+      reason: Forbidden
+    {{- end }}
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: {{ .Release.Name }}-volume-limits
+  labels: {{- $labels | nindent 4 }}
+spec:
+  policyName: {{ .Release.Name }}-volume-limits
+  validationActions: [Deny]
 {{- end }}

@@ -8,7 +8,7 @@ of the chart is separate: the operator's key and its lease are there. */ -}}
   resources: [backups, operations]
   verbs: [get, list, watch, create, delete]
 - apiGroups: [managed.synod]
-  resources: [operations]
+  resources: [backups, operations] # annotations for tools that restore them without their status
   verbs: [patch]
 - apiGroups: [managed.synod]
   resources: [scheduledbackups]
@@ -46,6 +46,9 @@ of the chart is separate: the operator's key and its lease are there. */ -}}
 - apiGroups: [""] # zones, and machines that are lost
   resources: [nodes]
   verbs: [get, list, watch]
+- apiGroups: [""] # volumes outlive their claims. A policy in protection.yaml limits the changes
+  resources: [persistentvolumes]
+  verbs: [get, list, watch, patch]
 - apiGroups: [""] # the names of resource groups
   resources: [namespaces]
   verbs: [get]

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"reflect"
+	"time"
 
 	"github.com/spf13/cobra"
 	corev1 "k8s.io/api/core/v1"
@@ -94,3 +95,27 @@ func scheduledTarget(ctx context.Context, cl client.Reader, n *v1alpha1.Network)
 	}
 	return target, nil
 }
+
+// recallLastBackup completes the status of a network that a tool has restored without it, from the network's Backups.
+func recallLastBackup(ctx context.Context, cl client.Reader, n *v1alpha1.Network) {
+	if n.Status.LastBackup != "" {
+		return
+	}
+	var all v1alpha1.BackupList
+	err := cl.List(ctx, &all, client.InNamespace(n.Namespace))
+	if err != nil {
+		return // a user who may not list them still gets the status
+	}
+	for _, b := range all.Items {
+		// Backups of a deleted network with this name are older than the Network. Restored ones are as new as it is.
+		isRestored := b.Status.CompletedAt.Before(&b.CreationTimestamp) && b.CreationTimestamp.Add(restoreMax).After(n.CreationTimestamp.Time)
+		isLater := n.Status.LastBackupTime == nil || n.Status.LastBackupTime.Before(b.Status.CompletedAt)
+		if b.Spec.Network == n.Name && b.Status.Share != "" && isRestored && isLater {
+			n.Status.LastBackup = b.Status.Share
+			n.Status.LastBackupTime = b.Status.CompletedAt
+		}
+	}
+}
+
+// restoreMax is how long a tool may take from restoring a Backup to restoring its Network.
+const restoreMax = time.Hour

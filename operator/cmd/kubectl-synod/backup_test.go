@@ -3,6 +3,7 @@ package main
 import (
 	"strings"
 	"testing"
+	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
@@ -29,5 +30,22 @@ func TestBackupGoesToTheStoreOfTheSchedule(t *testing.T) {
 		case want != "" && (code != 0 || all.Items[0].Spec.Target.URI != want):
 			t.Errorf("got exit code %d, %v and %q, want the store %q", code, all.Items, errs, want)
 		}
+	}
+}
+
+func TestStatusOfARestoredNetworkNamesItsLastBackup(t *testing.T) {
+	n := network("bank")
+	n.CreationTimestamp = metav1.Now()
+	backup := func(share string, created, completed time.Duration) *v1alpha1.Backup {
+		return &v1alpha1.Backup{
+			ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: share, CreationTimestamp: metav1.NewTime(n.CreationTimestamp.Add(-created))},
+			Spec:       v1alpha1.BackupSpec{Network: "bank"},
+			Status:     v1alpha1.BackupStatus{Share: share, CompletedAt: new(metav1.NewTime(n.CreationTimestamp.Add(-completed)))},
+		}
+	}
+	p := newPlugin(t, n, backup("last", time.Second, 2*time.Hour), backup("old", time.Second, 9*time.Hour), backup("of-a-deleted-network", 2*time.Minute, time.Minute))
+	_, out, _ := p.run("status", "bank")
+	if !strings.Contains(out, "last, 120m ago") {
+		t.Errorf("got\n%swant the backup last", out)
 	}
 }

@@ -81,7 +81,7 @@ func newRoot(p *session) *cobra.Command {
 	}
 	root.CompletionOptions.HiddenDefaultCmd = true
 	root.SetFlagErrorFunc(func(_ *cobra.Command, err error) error { return usageError{err} })
-	root.AddCommand(newCreate(p), newCharter(p), newStatus(p), newLogs(p), newReplace(p), newRenew(p), newRecover(p), newBackup(p))
+	root.AddCommand(newCreate(p), newCharter(p), newStatus(p), newLogs(p), newReplace(p), newRenew(p), newRecover(p), newBackup(p), newDisks(p))
 	return root
 }
 

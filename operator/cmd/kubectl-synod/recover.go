@@ -23,6 +23,7 @@ disks, with the same address and a new identity. Members or their keepers then
 open it.
 
 ` + model.RecoveryWarning + `
+` + model.SealedResumeWarning + `
 
 If a majority of the nodes can return, wait for them: the network then keeps its
 identity, and nobody has to act.
@@ -58,8 +59,15 @@ Without --yes, the name of the network must be typed on standard input.`,
 		} else {
 			p.warn(n, cmp.Or(available.Message, available.Reason, "its state is not known"))
 		}
+		// The status of a restored network does not say whether members have allowed it.
+		fmt.Fprintln(p.errors, model.SealedResumeWarning)
+		kept := meta.FindStatusCondition(n.Status.Conditions, model.ConditionDisksKept)
+		if kept != nil {
+			fmt.Fprintln(p.errors, wrap("", "The recovery does not read all disks: "+kept.Message, ""))
+		}
 		if !*yes {
-			if err := p.confirm(n); err != nil {
+			err = p.confirm(n.Name, "recover it")
+			if err != nil {
 				return err
 			}
 		}
@@ -86,15 +94,15 @@ func (p *session) warn(n *v1alpha1.Network, why string) {
 }
 
 // confirm has the user type the name of the network.
-func (p *session) confirm(n *v1alpha1.Network) error {
-	fmt.Fprint(p.errors, "Type the name of the network to recover it: ")
+func (p *session) confirm(network, purpose string) error {
+	fmt.Fprintf(p.errors, "Type the name of the network to %s: ", purpose)
 	line := make([]byte, 256)
 	count, err := p.in.Read(line)
-	if typed := strings.TrimSpace(string(line[:count])); typed != n.Name {
+	if typed := strings.TrimSpace(string(line[:count])); typed != network {
 		if typed == "" && err != nil {
 			err = fmt.Errorf("no name was typed, and nothing was changed: %w", err)
 		} else {
-			err = fmt.Errorf("%q is not %q: nothing was changed", typed, n.Name)
+			err = fmt.Errorf("%q is not %q: nothing was changed", typed, network)
 		}
 		return hint.Add(err, "use --yes in scripts")
 	}

@@ -68,3 +68,18 @@ func TestRecoverSaysWhatToCheckOfFoundDisks(t *testing.T) {
 		t.Errorf("got exit code %d:\n%swant what to check, and then the question", code, errs)
 	}
 }
+
+func TestRecoverFirstSaysWhatASealedResumeDrops(t *testing.T) {
+	n := network("bank") // members can allow sealed resume whatever its spec says
+	n.Status.Conditions = []metav1.Condition{
+		{Type: model.ConditionAvailable, Status: "False", Reason: model.ReasonDisksFound},
+		{Type: model.ConditionDisksKept, Status: "True", Reason: model.ReasonUnclaimed, Message: "newer-volume"},
+	}
+	for _, flag := range []string{"--yes=false", "--yes"} {
+		_, _, errs := newPlugin(t, n.DeepCopy()).run("recover", "bank", "--no-wait", flag)
+		prompt, _, _ := strings.Cut(errs, "Type the name")
+		if !strings.Contains(prompt, model.SealedResumeWarning) || !strings.Contains(prompt, "newer-volume") {
+			t.Errorf("%s: got\n%swant that no member is asked, and which disks are not read", flag, errs)
+		}
+	}
+}

@@ -35,6 +35,7 @@ It also asks the network who can read its private data, for at most 3 seconds.`,
 			if err != nil {
 				return err
 			}
+			recallLastBackup(c.Context(), cl, n)
 			now := time.Now()
 			if err := printStatus(p.out, n, cl.ageOf(c.Context(), n, now), now); err != nil {
 				return err
@@ -175,6 +176,7 @@ func advice(n *v1alpha1.Network, c model.Condition) []string {
 		return "kubectl patch snet " + of + " --type merge -p '{\"spec\":{" + spec + "}}'"
 	}
 	largerDisks := []string{"To give its nodes larger disks:", change(`"storage":{"size":"SIZE"}`)}
+	listDisks := []string{"To see these disks:", "kubectl synod disks list -n " + n.Namespace}
 	const eachMember = "Each member runs, with their own keys and name:"
 	as := " --as member0 --url https://" + n.Status.Endpoint
 	fetchCertificate := func(file string) string {
@@ -195,6 +197,8 @@ func advice(n *v1alpha1.Network, c model.Condition) []string {
 		return []string{"If the lost nodes cannot return:", "kubectl synod recover " + of}
 	case "Available " + model.ReasonDisksFound:
 		return []string{"If the disks are the newest copy, and their service runs nowhere else:", "kubectl synod recover " + of}
+	case "HistoryErased OnKeptDisks":
+		return listDisks
 	case "Available " + model.ReasonDiskFull, "Degraded " + model.ReasonDiskFull:
 		return largerDisks
 	case "QuorumAtRisk " + model.ReasonOneMachine, "QuorumAtRisk " + model.ReasonOneZone:
@@ -206,7 +210,7 @@ func advice(n *v1alpha1.Network, c model.Condition) []string {
 		return member("proposal list")
 	case "WaitingForMembers OperatorApproval":
 		return []string{
-			"An administrator gives the members the certificate to add:",
+			"If the network has members, an administrator gives them the certificate:",
 			`kubectl get secret synod-operator-member -n synod -o jsonpath='{.data.cert\.pem}' | base64 -d > operator_cert.pem`,
 		}
 	case "WaitingForMembers RecoveryVote", "WaitingForMembers RecoveryShares", "SuccessionMissing MembersToSign":
@@ -226,6 +230,8 @@ func advice(n *v1alpha1.Network, c model.Condition) []string {
 		return member("member hide-operator")
 	}
 	switch c.Type {
+	case model.ConditionDisksKept:
+		return listDisks
 	case model.ConditionDiskLow:
 		return largerDisks
 	case model.ConditionMemoryLow, model.ConditionStoreFull:

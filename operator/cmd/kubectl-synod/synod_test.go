@@ -42,7 +42,7 @@ type plugin struct {
 func newPlugin(t *testing.T, objects ...client.Object) *plugin {
 	t.Helper()
 	scheme := runtime.NewScheme()
-	if err := v1alpha1.AddToScheme(scheme); err != nil {
+	if err := errors.Join(v1alpha1.AddToScheme(scheme), corev1.AddToScheme(scheme)); err != nil {
 		t.Fatal(err)
 	}
 	p := &plugin{t: t, pods: fakecore.NewClientset()}
@@ -164,7 +164,7 @@ func TestCommandsCreateOperations(t *testing.T) {
 			[]string{"recover", "bank", "--yes"},
 			[]any{v1alpha1.OperationStatus{State: model.OperationSucceeded}},
 			0, "recover bank: done\n",
-			"bank does not serve: its state is not known\nA recovery abandons these nodes and stops the others.\n" + model.RecoveryWarning + "\nAfterwards, kubectl synod status names them.\n", "",
+			"bank does not serve: its state is not known\nA recovery abandons these nodes and stops the others.\n" + model.RecoveryWarning + "\nAfterwards, kubectl synod status names them.\n" + model.SealedResumeWarning + "\n", "",
 		},
 	} {
 		t.Run(tt.name, func(t *testing.T) {

@@ -202,7 +202,7 @@ func newCluster(api *rest.Config, f flags, lock *alone) (manager.Manager, error)
 	only := cache.ByObject{Label: labels.NewSelector().Add(*ours)}
 	options := cache.Options{
 		ByObject: map[client.Object]cache.ByObject{
-			&corev1.Pod{}: only, &corev1.PersistentVolumeClaim{}: only, &corev1.Service{}: only, &corev1.ConfigMap{}: only,
+			&corev1.Pod{}: only, &corev1.PersistentVolumeClaim{}: only, &corev1.PersistentVolume{}: only, &corev1.Service{}: only, &corev1.ConfigMap{}: only,
 			&policyv1.PodDisruptionBudget{}: only, &networkingv1.NetworkPolicy{}: only,
 			&corev1.Node{}: {Transform: pods.TrimMachine},
 		},
@@ -252,9 +252,13 @@ func newDriver(ctx context.Context, m manager.Manager, cluster kubernetes.Interf
 			namespace, _, _ := strings.Cut(network, "/")
 			return backup.PresignBackup(ctx, resources.StoreIn(store, namespace), share, presignedFor)
 		},
-		Image: self.image, Namespace: self.namespace, Labels: self.labels, Proxy: transport.ProxyEnvironment(),
+		Image: self.image, Namespace: self.namespace, Namespaces: f.namespaces, Labels: self.labels, Proxy: transport.ProxyEnvironment(),
 		ClusterDomain: f.clusterDomain, AssignedUser: f.assignedUser, PullSecrets: f.pullSecrets, CopyPullSecrets: f.copyPullSecrets,
 	})
+	err := d.AddController(m)
+	if err != nil {
+		return nil, fmt.Errorf("controller of volumes: %w", err)
+	}
 	informer, err := m.GetCache().GetInformer(ctx, &corev1.Pod{}, cache.BlockUntilSynced(false))
 	if err != nil {
 		return nil, err

@@ -1,7 +1,6 @@
 package chart
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"os"
@@ -125,27 +124,7 @@ func TestAPIServerAcceptsTheExamples(t *testing.T) {
 // TestProtectionRefusesDeletion deletes a protected network as kubectl does.
 func TestProtectionRefusesDeletion(t *testing.T) {
 	c := server(t, "bank")
-	objects, err := read(t).Render("synod", "synod", nil)
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, text := range objects {
-		if !strings.Contains(text, "kind: ValidatingAdmissionPolicy") {
-			continue
-		}
-		o := &unstructured.Unstructured{}
-		if err := yaml.UnmarshalStrict([]byte(text), &o.Object); err != nil {
-			t.Fatal(err)
-		}
-		if err := c.Create(t.Context(), o); err != nil {
-			t.Fatal(err)
-		}
-		t.Cleanup(func() {
-			if err := c.Delete(context.Background(), o); err != nil {
-				t.Error(err)
-			}
-		})
-	}
+	createWith(t, c, "kind: ValidatingAdmissionPolicy", "synod", nil)
 	n := &unstructured.Unstructured{}
 	if err := yaml.Unmarshal([]byte(`{apiVersion: managed.synod/v1alpha1, kind: Network, metadata: {name: vault, namespace: bank}, spec: {nodes: 1, deleteProtection: true}}`), &n.Object); err != nil {
 		t.Fatal(err)

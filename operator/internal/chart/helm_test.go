@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	admissionv1 "k8s.io/api/admissionregistration/v1"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -134,6 +135,7 @@ func TestNetworkSurvivesHelmLifecycle(t *testing.T) {
 		}
 	}
 	kept("removed", network("new"))
+	kept("removed", &admissionv1.ValidatingAdmissionPolicyBinding{ObjectMeta: metav1.ObjectMeta{Name: "synod-namespace-protection"}})
 	kept("removed", &corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{Namespace: "operators", Name: "synod-api"}})
 	if err := c.Get(t.Context(), client.ObjectKey{Namespace: "operators", Name: "synod-operator"}, &corev1.ServiceAccount{}); !apierrors.IsNotFound(err) {
 		t.Errorf("removed: the operator's account is still there (%v)", err)

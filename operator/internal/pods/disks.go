@@ -319,6 +319,14 @@ func (d *Driver) Retained(ctx context.Context, network, deleted string) (driver.
 	if err != nil {
 		return driver.RetainedDisk{}, err
 	}
+	unclaimed, err := d.unclaimed(ctx, key{k.namespace, deleted})
+	if err != nil {
+		return driver.RetainedDisk{}, err
+	}
+	if len(unclaimed) > 0 {
+		return driver.RetainedDisk{}, fmt.Errorf("the volumes %s may have the longest ledger, and have no claims: run kubectl synod disks claim %s -n %s",
+			strings.Join(unclaimed, " "), deleted, k.namespace)
+	}
 	var claims corev1.PersistentVolumeClaimList
 	if err := d.o.Client.List(ctx, &claims, client.InNamespace(k.namespace), client.MatchingFields{indexNetwork: deleted}); err != nil {
 		return driver.RetainedDisk{}, fmt.Errorf("list the disks of the deleted network %s: %w", deleted, err)

@@ -26,7 +26,9 @@
 //   - A node counts as running until Kubernetes reports the end of its process, also on a machine
 //     that cannot be reached. Otherwise, two services could continue the same ledger.
 //   - A disk that a recovery could not read is deleted only with its network, by deletionPolicy.
-//   - An object without the label of the network is never changed or deleted, whatever its name.
+//   - A node's volume outlives its claim, unless the driver deletes the claim, or deletionPolicy is Delete.
+//   - An object without the label of the network is never changed or deleted, whatever its name. The volume
+//     of a node's claim gets that label.
 //   - The Services work while no operator runs: they select pods by labels.
 //   - Everything that the driver writes is public, except copies of pull secrets. The nodes' keys never
 //     leave their processes.
@@ -40,17 +42,18 @@
 // What it is not: it does not decide which nodes should run (package provision does), and does not
 // store networks (package resources does).
 //
-// Goroutines: none of its own. Several may use a Driver, one for each network.
+// Goroutines: that of the controller of volumes. Several may use a Driver, one for each network.
 //
 // Reading order: driver.go, record.go, nodes.go, waiting.go, end.go, start.go, pod.go, config.go,
 // stop.go, disks.go, shared.go, own.go, endpoints.go, ask.go, explain.go, reports.go, releases.go,
-// machines.go, durable.go, initdata.go, autoscalers.go, pull.go, aside.go, kept.go, found.go.
+// machines.go, durable.go, initdata.go, autoscalers.go, pull.go, aside.go, kept.go, found.go, volumes.go.
 //
 // The markers are the permissions that the driver needs in all namespaces with networks.
 //
 // +kubebuilder:rbac:groups="",resources=pods,verbs=get;list;watch;create;patch;delete
 // +kubebuilder:rbac:groups="",resources=pods/log,verbs=get
 // +kubebuilder:rbac:groups="",resources=persistentvolumeclaims;configmaps;services,verbs=get;list;watch;create;patch;delete
+// +kubebuilder:rbac:groups="",resources=persistentvolumes,verbs=get;list;watch;patch
 // +kubebuilder:rbac:groups="",resources=serviceaccounts,verbs=get
 // +kubebuilder:rbac:groups="",resources=nodes,verbs=get;list;watch
 // +kubebuilder:rbac:groups="";events.k8s.io,resources=events,verbs=list;create;patch

@@ -28,7 +28,7 @@ import (
 // Options configure a Driver. The first fields, up to Image, are needed.
 type Options struct {
 	// Client reads from a cache that shows the client's own writes. The cache has an index for
-	// pods and disks: see Index.
+	// pods, claims and volumes: see Index.
 	Client client.Client
 	// Logs returns the end of the log of Synod's container in a pod, and Warnings the events that warn
 	// about a pod or a disk. See Reports.
@@ -55,6 +55,8 @@ type Options struct {
 	// connections.
 	Namespace string
 	Labels    map[string]string
+	// Namespaces are those with networks; empty means all.
+	Namespaces []string
 	// ClusterDomain is the domain of the cluster's Services; default cluster.local.
 	ClusterDomain string
 	// AssignedUser: pods name no user and no group, because the cluster assigns them, as OpenShift does.
@@ -110,7 +112,7 @@ const indexNetwork = "network"
 
 // Index adds the index that a Driver needs to a cache.
 func Index(ctx context.Context, cache client.FieldIndexer) error {
-	for _, kind := range []client.Object{&corev1.Pod{}, &corev1.PersistentVolumeClaim{}} {
+	for _, kind := range []client.Object{&corev1.Pod{}, &corev1.PersistentVolumeClaim{}, &corev1.PersistentVolume{}} {
 		if err := cache.IndexField(ctx, kind, indexNetwork, networkOf); err != nil {
 			return err
 		}

@@ -82,6 +82,7 @@ func newBench(t *testing.T, objects ...client.Object) *bench {
 	objects = append(objects, bank(), &v1alpha1.Release{ObjectMeta: metav1.ObjectMeta{Name: "r1"}, Spec: v1alpha1.ReleaseSpec{Image: "synod-node:1", Architecture: "amd64"}})
 	b.Client = fake.NewClientBuilder().WithScheme(scheme).WithTypeConverters(managedfields.NewDeducedTypeConverter()).WithObjects(objects...).WithStatusSubresource(&corev1.Pod{}, &corev1.Node{}).
 		WithIndex(&corev1.Pod{}, indexNetwork, networkOf).WithIndex(&corev1.PersistentVolumeClaim{}, indexNetwork, networkOf).
+		WithIndex(&corev1.PersistentVolume{}, indexNetwork, networkOf).
 		// As in Kubernetes, the machine removes a pod, unless the deletion is forced.
 		WithInterceptorFuncs(interceptor.Funcs{Delete: func(ctx context.Context, c client.WithWatch, o client.Object, options ...client.DeleteOption) error {
 			pod, ok := o.(*corev1.Pod)

@@ -84,7 +84,7 @@ func (d *Driver) stop(ctx context.Context, k key, n *disk, keepData bool) error 
 		return err
 	}
 	if !keep && !wasUnread(n.claim) {
-		return d.remove(ctx, n.claim)
+		return d.discard(ctx, n.claim)
 	}
 	before := n.claim.DeepCopy()
 	n.claim.Labels[v1alpha1.LabelRetained] = "true"

@@ -28,7 +28,12 @@ func (s *Store) reconcileBackup(ctx context.Context, key types.NamespacedName) (
 		return 0, client.IgnoreNotFound(err)
 	}
 	if b.Status.State == stateSucceeded || b.Status.State == stateFailed {
-		return 0, nil
+		return 0, s.noteResult(ctx, b)
+	}
+	restored, isRestored := restoredStatus(b)
+	if isRestored {
+		b.Status = restored
+		return 0, s.client.Status().Update(ctx, b, owner)
 	}
 	name := string(b.UID)
 	resource := new(v1alpha1.Operation)

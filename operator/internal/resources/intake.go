@@ -352,7 +352,7 @@ func (s *Store) retained(ctx context.Context, namespace, deleted, ledgerType str
 		return source, "", err
 	}
 	if len(disks.Items) == 0 {
-		return source, fmt.Sprintf("this namespace has no disks of a deleted network %q: to list them, run kubectl get pvc -L %s -l %s", deleted, v1alpha1.LabelNetwork, v1alpha1.LabelRetained), nil
+		return source, fmt.Sprintf("this namespace has no disks of a deleted network %q: to list them, run kubectl synod disks list. If their claims were deleted, run kubectl synod disks claim %s", deleted, deleted), nil
 	}
 	for i := range disks.Items {
 		if disk := &disks.Items[i]; disk.Labels[v1alpha1.LabelLedger] != ledgerType {

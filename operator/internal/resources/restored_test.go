@@ -1,6 +1,7 @@
 package resources
 
 import (
+	"reflect"
 	"strings"
 	"testing"
 	"time"
@@ -64,5 +65,49 @@ func TestRestoredOperationsDoNotRunAgain(t *testing.T) {
 	})
 	if got := strings.Join(states, " "); got != "Canceled Canceled" {
 		t.Errorf("got %s, want both canceled", got)
+	}
+}
+
+func TestRestoredBackupsStillNameTheirBackups(t *testing.T) {
+	o := newOperator(t, true, backup.Policy{})
+	close(o.hold)
+	made := &v1alpha1.Backup{ObjectMeta: metav1.ObjectMeta{Name: "monday"}, Spec: v1alpha1.BackupSpec{Network: "bank", Target: &v1alpha1.BackupTarget{URI: "store:far"}}}
+	o.create(bank(), made)
+	isNoted := func() bool { return o.get(made, "monday") && made.Annotations[v1alpha1.AnnotationRecord] != "" }
+	o.await("the note of the result", isNoted)
+	o.patch(made, `{"metadata":{"annotations":null}}`) // as release 0.6.0 has left it
+	o.await("the note on an earlier Backup", isNoted)
+
+	o.namespace = apiserver.Namespace(t, o.kubectl)
+	restored := &v1alpha1.Backup{ObjectMeta: withoutStatus(made), Spec: made.Spec}
+	unnoted := &v1alpha1.Backup{ObjectMeta: metav1.ObjectMeta{Name: "old", Labels: map[string]string{pods.LabelRestoredBy: "r"}}, Spec: made.Spec}
+	o.create(restored, unnoted)
+	o.await("their status", func() bool {
+		return o.get(restored, "monday") && o.get(unnoted, "old") && restored.Status.State != "" && unnoted.Status.State != ""
+	})
+	if made.Status.Share == "" || !reflect.DeepEqual(restored.Status, made.Status) || unnoted.Status.Message != restoredBackupMessage {
+		t.Errorf("got %+v and %+v, want %+v and how to find the backup", restored.Status, unnoted.Status, made.Status)
+	}
+	var started v1alpha1.OperationList
+	testkit.NoError(t, o.kubectl.List(t.Context(), &started, client.InNamespace(o.namespace)))
+	if len(started.Items) > 0 {
+		t.Errorf("got %d operations, want none", len(started.Items))
+	}
+
+	renamed := &v1alpha1.Backup{ObjectMeta: withoutStatus(made), Spec: made.Spec}
+	renamed.Name = "tuesday"
+	o.create(bank(), renamed)
+	o.await("a backup of its own", func() bool { return o.get(renamed, "tuesday") && renamed.Status.State == stateSucceeded })
+	if renamed.Status.Share == made.Status.Share {
+		t.Error("a copy of the manifest with another name has got the earlier backup")
+	}
+}
+
+func TestNetworkThatWaitsForAPersonIsNotActive(t *testing.T) {
+	for reason, want := range map[string]string{model.ReasonDisksFound: stateWaiting, model.ReasonStatusLost: stateWaiting, "Serving": model.RunningActive} {
+		got := summary(model.Status{RunningState: model.RunningActive, Conditions: []model.Condition{{Type: model.ConditionAvailable, Reason: reason}}})
+		if got != want {
+			t.Errorf("%s: got %s, want %s", reason, got, want)
+		}
 	}
 }

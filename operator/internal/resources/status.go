@@ -308,9 +308,12 @@ func describe(o *v1alpha1.Network, s model.Status, now time.Time) {
 func blocked(o *v1alpha1.Network) metav1.Condition {
 	return metav1.Condition{
 		Type: "DeletionBlocked", Status: metav1.ConditionTrue, Reason: "DeleteProtection", LastTransitionTime: *o.DeletionTimestamp,
-		Message: "somebody has deleted the network, and it is protected: to remove it, set spec.deleteProtection to false. Kubernetes cannot undo the deletion: to keep the data, make a backup and restore it under another name",
+		Message: "somebody has deleted the network, and it is protected: to remove it, set spec.deleteProtection to false. Kubernetes cannot undo the deletion: with deletionPolicy Retain, the disks stay, and a new network can start from them (spec.restoreFrom.retained)",
 	}
 }
+
+// stateWaiting is the state of a restored network that has no nodes until a person acts.
+const stateWaiting = "Waiting"
 
 // summary returns NetworkStatus.State.
 func summary(s model.Status) string {
@@ -319,6 +322,10 @@ func summary(s model.Status) string {
 		return model.StateCreating
 	case model.StateCreating, model.StateUpdating, model.StateDeleting, model.StateFailed, model.StateCanceled:
 		return s.ProvisioningState
+	}
+	available := model.Network{Status: s}.Condition(model.ConditionAvailable)
+	if available.Reason == model.ReasonDisksFound || available.Reason == model.ReasonStatusLost {
+		return stateWaiting
 	}
 	return s.RunningState
 }

@@ -123,6 +123,8 @@ type Retaining interface {
 	// Retained returns the disk of a deleted network from which to recover its service for a new network.
 	// It chooses the disk as Furthest does, and returns ErrNoLedger if no disk has a ledger.
 	Retained(ctx context.Context, network, deleted string) (RetainedDisk, error)
+	// HasOtherCopies reports whether any disk that no node uses still has data of a network, even if KeptDisks does not name it.
+	HasOtherCopies(ctx context.Context, network string) (bool, error)
 }
 
 // Spreading is a driver whose nodes run on several machines. It sets Node.Machine, and honours

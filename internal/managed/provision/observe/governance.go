@@ -45,7 +45,7 @@ func (w *Watcher) ReadMembers(ctx context.Context, c *client.Client, o *plan.Obs
 		}
 	}
 	if o.Operator == "" {
-		o.MissingOperator = &plan.MissingOperator{ID: string(w.op.ID()), Others: operatorsOf(all)}
+		o.MissingOperator = missingOperator(string(w.op.ID()), all)
 	}
 	w.operatorActive = o.Service.Status == tables.ServiceOpen && o.Operator == tables.MemberActive
 	info, err := govwire.ReadInfo(ctx, c.Governance)
@@ -80,6 +80,15 @@ func (w *Watcher) ReadMembers(ctx context.Context, c *client.Client, o *plan.Obs
 		return readAdmission(ctx, c, o)
 	}
 	return nil
+}
+
+// missingOperator describes a service whose members do not include the operator with this ID.
+func missingOperator(id string, all []client.MemberInfo) *plan.MissingOperator {
+	others := operatorsOf(all)
+	holds := func(m client.MemberInfo) bool {
+		return m.PublicEncryptionKey != "" && !slices.Contains(others, string(m.ID))
+	}
+	return &plan.MissingOperator{ID: id, Others: others, NoShares: !slices.ContainsFunc(all, holds), NoMembers: len(others) == len(all)}
 }
 
 // readAdmission sets plan.Service.NotAdmitted. A node without a founding statement gets no share from hardware.

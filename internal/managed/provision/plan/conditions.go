@@ -52,6 +52,9 @@ func Conditions(old []model.Condition, d model.Desired, o Observed, steps []Step
 	if all[0].Reason == model.ReasonStatusLost {
 		all[0].Message = statusLost
 	}
+	if o.MissingOperator != nil && o.MissingOperator.Unrecoverable {
+		all[0].Reason, all[0].Message = model.CodeRecoverySharesMissing, lostShare
+	}
 	if s.CannotOpen != "" {
 		all[0].Reason, all[0].Message = model.CodeRecoverySharesMissing, s.CannotOpen
 	}

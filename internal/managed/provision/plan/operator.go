@@ -15,6 +15,33 @@ type MissingOperator struct {
 	Others []string // the service's operator members
 	// Unrecoverable: the members who are not operators hold too few shares for the recovery.
 	Unrecoverable bool
+	// NoShares: none of these members holds a share. NoMembers: there are no such members.
+	NoShares, NoMembers bool
+}
+
+// operatorKeys says where the keys of an operator member are.
+const operatorKeys = "operator/ in its data directory, or the Secret synod-operator-member"
+
+// lostShare describes a recovered service that waits for the share of another server's operator.
+const lostShare = "the members hold too few recovery shares to open this service. If they have no encryption keys, the operator member of an " +
+	"earlier server holds the only share, and only a copy of its keys helps (" + operatorKeys + "): start this server with them"
+
+// describe says what lets this server manage the open service.
+func (m MissingOperator) describe() string {
+	if m.NoMembers {
+		return "this server cannot repair, recover or back up the network, because its only member is the operator member of an earlier server. " +
+			"Only a copy of that server's keys helps (" + operatorKeys + "): start this server with them. Until then, do not stop the nodes"
+	}
+	message := fmt.Sprintf("this server cannot repair or back up the network until members add its operator member %s "+
+		`(synod member add CERTIFICATE --data '{"is_operator":true,"hidden_from_applications":true}')`, m.ID)
+	for _, id := range m.Others {
+		message += fmt.Sprintf("; first remove the previous one (synod member remove %s)", id)
+	}
+	if m.NoShares {
+		message = "the operator member of an earlier server holds the only recovery share. If all nodes stop, only a copy of its keys helps (" + operatorKeys +
+			"), so let members take over the shares first (synod member take-shares). Also, " + message
+	}
+	return message
 }
 
 // planWithoutOperator plans for a service in which this server cannot propose anything. The server makes it
@@ -26,8 +53,7 @@ func (p *planner) planWithoutOperator(missing MissingOperator) {
 		p.add(Step{
 			Kind: StepFail, Ordinal: -1, Reason: model.CodeRecoverySharesMissing,
 			Message: "the members hold too few recovery shares to open this backup. If they have no encryption keys, the operator member of the " +
-				"server that made it holds the only share: restore on a server that has its keys (operator/ in its data directory, or the " +
-				"Secret synod-operator-member). If the service was not open yet, restore a later backup",
+				"server that made it holds the only share: restore on a server that has its keys (" + operatorKeys + "). If the service was not open yet, restore a later backup",
 		})
 		return
 	}
@@ -41,12 +67,7 @@ func (p *planner) planWithoutOperator(missing MissingOperator) {
 		p.planOpening()
 		return
 	}
-	message := fmt.Sprintf("this server cannot repair or back up the network until members add its operator member %s "+
-		`(synod member add CERTIFICATE --data '{"is_operator":true,"hidden_from_applications":true}')`, missing.ID)
-	for _, id := range missing.Others {
-		message += fmt.Sprintf("; first remove the previous one (synod member remove %s)", id)
-	}
-	p.add(Step{Kind: StepWaitMembers, Ordinal: -1, Reason: model.ReasonOperatorApproval, Background: p.o.Restored, Message: message})
+	p.add(Step{Kind: StepWaitMembers, Ordinal: -1, Reason: model.ReasonOperatorApproval, Background: p.o.Restored, Message: missing.describe()})
 }
 
 // planLocalJoins starts the missing nodes of a recovering service, as far as this needs no proposal: nodes

@@ -33,3 +33,30 @@ func TestServerThatIsNoMemberProposesNothing(t *testing.T) {
 		}
 	}
 }
+
+func TestStatusSaysWhenOnlyTheLostKeysHelp(t *testing.T) {
+	t.Parallel()
+	for name, tc := range map[string]struct {
+		missing      plan.MissingOperator
+		status       tables.ServiceStatus
+		keys, adding bool
+	}{
+		"members hold shares": {status: tables.ServiceOpen, adding: true},
+		"members hold none":   {missing: plan.MissingOperator{NoShares: true}, status: tables.ServiceOpen, keys: true, adding: true},
+		"no members":          {missing: plan.MissingOperator{NoShares: true, NoMembers: true}, status: tables.ServiceOpen, keys: true},
+		"after a restart":     {missing: plan.MissingOperator{Unrecoverable: true}, status: tables.ServiceRecovering, keys: true},
+	} {
+		o := provisiontest.Scene("0 Pvt")
+		o.Operator, o.MissingOperator, o.Service.Status = "", &tc.missing, tc.status
+		d := model.Desired{NodeCount: 1, Zones: []string{"a"}, RunningState: model.RunningActive}
+		said := ""
+		for _, c := range plan.Conditions(nil, d, o, plan.Next(d, o), "") {
+			if c.Type == model.ConditionAvailable || c.Type == model.ConditionWaitingForMembers {
+				said += c.Message
+			}
+		}
+		if strings.Contains(said, "Secret synod-operator-member") != tc.keys || strings.Contains(said, "synod member add") != tc.adding {
+			t.Errorf("%s: got %q, want the keys: %t, and a new member: %t", name, said, tc.keys, tc.adding)
+		}
+	}
+}

@@ -1,0 +1,194 @@
+package pods
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/client-go/util/retry"
+	"sigs.k8s.io/controller-runtime/pkg/builder"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/controller"
+	"sigs.k8s.io/controller-runtime/pkg/handler"
+	"sigs.k8s.io/controller-runtime/pkg/manager"
+	"sigs.k8s.io/controller-runtime/pkg/predicate"
+	"sigs.k8s.io/controller-runtime/pkg/reconcile"
+
+	"synod/internal/managed/provision/backupjob"
+	"synod/operator/api/v1alpha1"
+	"synod/operator/internal/volumes"
+)
+
+// AddController adds the controller that makes volumes outlive their claims. It works on claims and not on
+// networks, so it also covers the disks that a deleted network has left.
+func (d *Driver) AddController(m manager.Manager) error {
+	return builder.ControllerManagedBy(m).Named("volumes").WithOptions(controller.Options{SkipNameValidation: new(true)}).
+		For(&corev1.PersistentVolumeClaim{}).
+		Watches(&corev1.PersistentVolume{}, handler.EnqueueRequestsFromMapFunc(claimOfVolume)).
+		Watches(&v1alpha1.Network{}, handler.EnqueueRequestsFromMapFunc(d.claimsOfNetwork), builder.WithPredicates(predicate.GenerationChangedPredicate{})).
+		Complete(reconcile.Func(func(ctx context.Context, r reconcile.Request) (reconcile.Result, error) {
+			err := d.reconcileClaim(ctx, r.NamespacedName)
+			if apierrors.IsConflict(err) {
+				return reconcile.Result{RequeueAfter: endPoll}, nil
+			}
+			return reconcile.Result{}, err
+		}))
+}
+
+func claimOfVolume(_ context.Context, o client.Object) []reconcile.Request {
+	ref := o.(*corev1.PersistentVolume).Spec.ClaimRef //nolint:forcetypeassert // the watch is for volumes
+	if ref == nil {
+		return nil
+	}
+	return []reconcile.Request{{NamespacedName: client.ObjectKey{Namespace: ref.Namespace, Name: ref.Name}}}
+}
+
+func (d *Driver) claimsOfNetwork(ctx context.Context, o client.Object) []reconcile.Request {
+	claims, err := d.claims(ctx, key{o.GetNamespace(), o.GetName()})
+	if err != nil {
+		d.o.Log.ErrorContext(ctx, "failed to list disks", "err", err.Error())
+	}
+	var all []reconcile.Request
+	for i := range claims {
+		all = append(all, reconcile.Request{NamespacedName: client.ObjectKeyFromObject(&claims[i])})
+	}
+	return all
+}
+
+// claims lists all claims with the label of a network, also retained ones.
+func (d *Driver) claims(ctx context.Context, k key) ([]corev1.PersistentVolumeClaim, error) {
+	var list corev1.PersistentVolumeClaimList
+	err := d.o.Client.List(ctx, &list, client.InNamespace(k.namespace), client.MatchingFields{indexNetwork: k.name})
+	if err != nil {
+		return nil, fmt.Errorf("list disks of %s: %w", k, err)
+	}
+	return list.Items, nil
+}
+
+// reconcileClaim gives the volume of a claim the reclaim policy that its network wants.
+func (d *Driver) reconcileClaim(ctx context.Context, name client.ObjectKey) error {
+	// The volume can be another installation's, whose namespaces the cache refuses.
+	if len(d.o.Namespaces) > 0 && !slices.Contains(d.o.Namespaces, name.Namespace) {
+		return nil
+	}
+	c := &corev1.PersistentVolumeClaim{}
+	err := d.o.Client.Get(ctx, name, c)
+	if err != nil {
+		return client.IgnoreNotFound(err)
+	}
+	if retained(c) && c.Annotations[v1alpha1.AnnotationDelete] == "true" {
+		return d.discard(ctx, c)
+	}
+	if c.Spec.VolumeName == "" || c.Labels[v1alpha1.LabelOrdinal] == "" {
+		return nil
+	}
+	k := key{c.Namespace, c.Labels[v1alpha1.LabelNetwork]}
+	resource, err := d.resource(ctx, k)
+	if err != nil {
+		return err
+	}
+	// A Network with deletionPolicy Delete can go before its claims. And a node that has never run has no data.
+	if c.DeletionTimestamp != nil && (resource == nil || recordOf(c).NodeID == "") {
+		return nil
+	}
+	change := volumes.Keep
+	if k != k.of() || goesWithNetwork(c, resource) {
+		change = volumes.Unkeep
+	}
+	err = d.changeVolume(ctx, c, change)
+	if err != nil && !apierrors.IsConflict(err) && resource != nil {
+		d.o.Events.Eventf(resource, nil, corev1.EventTypeWarning, "VolumeNotChanged", "Keep", "the volume of the disk %s may not follow spec.deletionPolicy: %s", c.Name, shortReason(err.Error()))
+	}
+	return err
+}
+
+// goesWithNetwork reports whether the manifest gives a disk up. It cannot speak for an earlier network with its name.
+func goesWithNetwork(c *corev1.PersistentVolumeClaim, resource *v1alpha1.Network) bool {
+	if resource == nil || resource.Spec.DeletionPolicy != "Delete" || resource.Spec.DeleteProtection {
+		return false
+	}
+	uid := string(resource.UID)
+	return !retained(c) || c.Labels[v1alpha1.LabelReplaced] == uid || c.Labels[v1alpha1.LabelUnread] == uid
+}
+
+func (d *Driver) changeVolume(ctx context.Context, c *corev1.PersistentVolumeClaim, change volumes.Change) error {
+	v, name := &corev1.PersistentVolume{}, client.ObjectKey{Name: c.Spec.VolumeName}
+	err := d.o.Client.Get(ctx, name, v)
+	if apierrors.IsNotFound(err) { // the cache has only volumes with the label
+		err = d.o.Direct.Get(ctx, name, v)
+	}
+	if err != nil || !volumes.IsBoundTo(v, c) || volumes.IsFreed(v) {
+		return client.IgnoreNotFound(err)
+	}
+	return volumes.Patch(ctx, d.o.Client, v, c, change)
+}
+
+// discard deletes a claim together with its volume. Nothing else in the operator may delete a node's claim.
+func (d *Driver) discard(ctx context.Context, c *corev1.PersistentVolumeClaim) error {
+	if c.Spec.VolumeName != "" {
+		err := retry.RetryOnConflict(retry.DefaultBackoff, func() error { return d.changeVolume(ctx, c, volumes.Free) })
+		// A cluster's own policy can forbid the change. That must not block repairs, and at worst the volume stays.
+		if err != nil && !apierrors.IsForbidden(err) {
+			return err
+		}
+	}
+	return d.remove(ctx, c, client.Preconditions{UID: &c.UID})
+}
+
+// volumesOf lists the volumes that have data of networks with a name.
+func (d *Driver) volumesOf(ctx context.Context, k key) ([]corev1.PersistentVolume, error) {
+	var list corev1.PersistentVolumeList
+	err := d.o.Client.List(ctx, &list, client.MatchingFields{indexNetwork: k.name})
+	if err != nil {
+		return nil, fmt.Errorf("list volumes of %s: %w", k, err)
+	}
+	return slices.DeleteFunc(list.Items, func(v corev1.PersistentVolume) bool {
+		network, ok := volumes.NetworkOf(&v)
+		return !ok || network.Namespace != k.namespace
+	}), nil
+}
+
+// unclaimed returns the names of a network's volumes that have lost their claims.
+func (d *Driver) unclaimed(ctx context.Context, k key) ([]string, error) {
+	all, err := d.volumesOf(ctx, k)
+	var names []string
+	for i := range all {
+		if volumes.LacksClaim(&all[i]) {
+			names = append(names, all[i].Name)
+		}
+	}
+	slices.Sort(names)
+	return names, err
+}
+
+// HasOtherCopies implements driver.Retaining. A freed volume counts until Kubernetes has deleted it.
+func (d *Driver) HasOtherCopies(ctx context.Context, network string) (bool, error) {
+	k, resource, err := d.existing(ctx, network)
+	if err != nil {
+		return false, err
+	}
+	names := []string{k.name, backupjob.Rehearsal + k.name}
+	if from := resource.Spec.RestoreFrom; from != nil && from.Retained != "" {
+		names = append(names, from.Retained)
+	}
+	for _, name := range names {
+		found, err := d.hasVolumeWithoutNode(ctx, key{k.namespace, name})
+		if found || err != nil {
+			return found, err
+		}
+	}
+	return false, nil
+}
+
+func (d *Driver) hasVolumeWithoutNode(ctx context.Context, k key) (bool, error) {
+	all, err := d.volumesOf(ctx, k)
+	if err != nil {
+		return false, err
+	}
+	nodes, err := d.disks(ctx, k)
+	return slices.ContainsFunc(all, func(v corev1.PersistentVolume) bool {
+		return !slices.ContainsFunc(nodes, func(n disk) bool { return volumes.IsBoundTo(&v, n.claim) })
+	}), err
+}
