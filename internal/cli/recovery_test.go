@@ -212,7 +212,7 @@ func TestShareFromHardwareNeedsACheckedRecovery(t *testing.T) {
 	c.run(command.ExitFailed, "recovery open --anchor policy.json"+checked, "policy.json is not a file for --anchor")
 	c.must(os.WriteFile("foreign.json", []byte(`{"version":1,"service_key":"aa","statement":"bb","since":1,"committed":"2.17"}`), 0o600))
 	c.run(command.ExitUnverified, "recovery open --anchor foreign.json"+checked, "the file of --anchor is for another key")
-	c.run(command.ExitUnverified, "recovery open --anchor foreign.json --accept-loss 17"+checked, "you have not seen the lost service on this device")
+	c.run(command.ExitUnverified, "recovery open --anchor foreign.json --accept-loss 17"+checked, "has no record of its rules")
 	c.run(0, "recovery open"+checked, `(?s)snapshot +none\n.*users +\w+ \(as you saw it last\)\nshares +\w+ \(as you saw it last\)`)
 	c.run(0, "recovery share get --out share"+checked, "")
 	if text, err := os.ReadFile("share"); err != nil || !bytes.HasPrefix(text, []byte(`{"encryptedShare":`)) {

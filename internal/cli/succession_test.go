@@ -204,7 +204,7 @@ func TestSigningRefusesAForkUnlessTheLossIsAccepted(t *testing.T) {
 	l.lose("A", "fork")
 	l.forget("state", "anchor") // the record alone must refuse
 	l.run(command.ExitUnverified, "recovery open --policy A.json --as m0", "you have already seen the later key")
-	l.confirm("recovery open --previous-identity A/cert.pem --as m0 --as m1 --accept-loss 1000", "you have not seen the lost service", "")
+	l.confirm("recovery open --previous-identity A/cert.pem --as m0 --as m1 --accept-loss 1000", "has no record of its rules", "")
 	l.run(0, "recovery share submit --as m0 --policy A.json --previous-identity A/cert.pem --accept-loss 1000", "you have not signed the succession")
 	l.run(0, "trust sign --as m2 --policy A.json", hasSigned)
 	lost := l.run(command.ExitUnverified, "trust sign --as m1", `(?s)whose succession you have signed.*--accept-loss (\d+)`)[1]

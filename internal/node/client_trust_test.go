@@ -191,7 +191,7 @@ func TestFloorIsProvenAfterASnapshotOnlyWithTheLedgerFiles(t *testing.T) {
 			want := signing.Recovery{Previous: next.foundedKey(lost.ServiceCertificate()), Roots: snpRoot()}
 			_, err := member.Succeed(t.Context(), want)
 			doubt, ok := errors.AsType[*signing.Error](err)
-			if ok && strings.Contains(doubt.Error(), "you have not seen the lost service") { // these members run no other command
+			if ok && strings.Contains(doubt.Error(), "with other members' records") { // these members run no other command
 				want.AcceptChanges = doubt.Changes
 				_, err = member.Succeed(t.Context(), want)
 			}

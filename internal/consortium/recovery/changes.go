@@ -52,9 +52,17 @@ func (r *review) compareTables() {
 	r.doubtTables()
 	r.doubtJoinPolicy(hardware)
 	if r.Recovery.Seen == nil {
-		r.doubt(finding(NoState, "you have not seen the lost service on this device, so nothing shows whether the ledger was cut: compare %s with other members' records",
-			r.Recovery.Previous.Last))
+		r.doubt(finding(NoState, "%s, so nothing shows whether the ledger was cut: compare %s with other members' records",
+			r.seenBefore(r.steps[0]).describeWithoutAnchor(), r.Recovery.Previous.Last))
 	}
+}
+
+// describeWithoutAnchor says how little a member has seen. Any verified connection records a transaction, but no anchor.
+func (s *Seen) describeWithoutAnchor() string {
+	if s.Committed.SeqNo == 0 {
+		return "you have not seen the lost service on this device"
+	}
+	return "this device has seen the lost service only up to " + s.Committed.String() + ", and has no record of its rules from an act of yours"
 }
 
 // ChangedNames returns the names of the groups in Changed.

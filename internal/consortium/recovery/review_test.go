@@ -203,3 +203,15 @@ func TestForkCountsTheAnchorOfTheDroppedKey(t *testing.T) {
 		t.Error("the consent to lose 1 transaction has accepted the loss of 5000")
 	}
 }
+
+func TestMemberWhoHasSeenATransactionHasSeenTheService(t *testing.T) {
+	for seen, want := range map[synod.TxID]string{{}: "you have not seen the lost service", {View: 2, SeqNo: 58}: "has seen the lost service only up to 2.58"} {
+		s := recoveries.NewScene(true)
+		s.Seen.Anchor = nil
+		s.Seen.Committed = seen
+		got := s.Review().Find(recovery.NoState)
+		if got == nil || !strings.Contains(got.Text, want) {
+			t.Errorf("got %v, want %q", got, want)
+		}
+	}
+}

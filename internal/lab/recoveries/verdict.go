@@ -26,7 +26,7 @@ var phrases = map[recovery.Kind]string{
 	recovery.OwnVote:      `does not show that it has passed`,
 	recovery.UnseenResult: `have not seen its result|the node says that it has`,
 	recovery.Copy:         `is a copy, so it does not replace`,
-	recovery.NoState:      `you have not seen the lost service`,
+	recovery.NoState:      `you have not seen the lost service|has no record of its rules`,
 	recovery.Snapshot:     `a snapshot that the ledger does not record`,
 	recovery.VirtualNodes: `but the policy allows no virtual nodes`,
 	recovery.SilentKeeper: `a keeper that does not report`,
