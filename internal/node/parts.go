@@ -266,6 +266,7 @@ func (n *Node) makeJoinParts() {
 		Transact: n.transact,
 	})
 	n.admission = join.NewAdmission(n.gate, n.catchUp.LogStart, n.pending, join.AdmissionDeps{
+		Self:       n.id.Node,
 		Config:     n.cfg,
 		Log:        n.log,
 		Origin:     n.origin,

@@ -12,6 +12,7 @@ import (
 	"synod/client"
 	"synod/internal/crypto/identity"
 	"synod/internal/lab/testkit"
+	"synod/internal/lab/testkit/tier"
 	"synod/internal/node/join"
 	"synod/internal/store/snapshot"
 	"synod/internal/store/tables"
@@ -102,32 +103,102 @@ func TestNoNodeIsToldToRelyOnADamagedSnapshot(t *testing.T) {
 	}
 }
 
-// A vote can take days. Meanwhile others read newer snapshots, and max_snapshots spares only a few for its readers.
-func TestSnapshotOfAWaitingNodeOutlastsThoseThatOthersRead(t *testing.T) {
+func TestNodeJoinsAlthoughThePrimaryHasDiedDuringTheVote(t *testing.T) {
+	tier.Check(t)
 	t.Parallel()
-	s := startNodes(t, 1, func(cfg object) { set(cfg, 1, "files_cleanup", "max_snapshots") })
+	s := startNodes(t, 3)
+	old := s.primary()
+	s.put(old, 1, "one")
+	s.newSnapshot()
+	target := s.followers()[0].Address("main")
+	joining := s.join(func(cfg object) { set(cfg, target, "command", "join", "target_rpc_address") })
+	id := s.nodeID(joining)
+	s.status(id, tables.NodePending)
+
+	_ = old.stop()
+	s.nodes = slices.DeleteFunc(s.nodes, func(r *running) bool { return r == old })
+	s.Node = s.primary().Node
+	s.pass(trustAction(id))
+	s.shows(joining, 1, "one")
+	s.whole(joining)
+}
+
+// On hardware, a node cannot catch up later, so it must not begin below the horizon.
+func TestNodeJoinsAlthoughRetentionHasDeletedItsSnapshot(t *testing.T) {
+	tier.Check(t)
+	t.Parallel()
+	s := newService(t)
+	s.on(allowedGuest(t))
+	s.startNodes(1)
 	primary := s.primary()
 	s.put(primary, 1, "one")
 	chosen := s.newSnapshot()
+	s.on(allowedGuest(t))
 	joining := s.join(nil)
 	s.status(s.nodeID(joining), tables.NodePending)
 
-	var read []string
-	for range 5 {
-		name := s.newSnapshot()
-		s.request(primary, "HEAD", "/node/snapshot/"+name, "")
-		read = append(read, name)
+	cut := s.put(primary, 2, "two").SeqNo
+	s.voteForCut(cut)
+	s.awaitErased(primary, cut)
+	if slices.Contains(s.committed(primary), chosen) {
+		t.Fatalf("%s has outlasted the erasure", chosen)
 	}
-	s.poll("the cleanup to pass the first snapshot that a stranger has read", func() error {
-		if slices.Contains(s.committed(primary), read[0]) {
+	s.trust(joining)
+	s.shows(joining, 2, "two")
+	s.whole(joining)
+	s.auditPasses(joining)
+}
+
+// The next primary has joined later than the waiting node has chosen, and refuses that choice.
+func TestNodeJoinsAlthoughALaterNodeHasBecomePrimary(t *testing.T) {
+	tier.Check(t)
+	t.Parallel()
+	s := startNodes(t, 1)
+	old := s.primary()
+	s.put(old, 1, "one")
+	s.newSnapshot()
+	joining := s.join(nil)
+	id := s.nodeID(joining)
+	s.status(id, tables.NodePending)
+	newer := s.newSnapshot()
+	later := s.join(nil)
+	s.trust(later)
+	s.whole(later)
+
+	s.pass(removeAction(s.nodeID(old)))
+	s.poll("the waiting node to choose again", func() error {
+		if !strings.Contains(joining.said.String(), newer) {
 			return errRetry
 		}
 		return nil
 	})
-	left := s.committed(primary)
-	if !slices.Contains(left, chosen) {
-		t.Fatalf("the primary has the snapshots %v, want %s too", left, chosen)
-	}
-	s.trust(joining)
+	s.nodes = []*running{later, joining}
+	s.Node = s.primary().Node
+	s.pass(trustAction(id))
 	s.shows(joining, 1, "one")
+}
+
+// A giver that is cut off commits nothing, and its record of key holders may end before the new snapshot.
+func TestChangedSnapshotIsCommittedBeforeTheKeysLeave(t *testing.T) {
+	t.Parallel()
+	s := startNodes(t, 1)
+	primary := s.primary()
+	a := newApplicant(t)
+	s.apply(primary, a)
+	s.commit(trustAction(identity.NodeIDOf(&a.key.PublicKey)))
+	awaitKeys := func() error {
+		if !strings.Contains(s.apply(primary, a).body, "network_info") {
+			return errRetry
+		}
+		return nil
+	}
+	s.poll("the keys", awaitKeys)
+
+	a.body["startup_seqno"] = seqnoOf(s.newSnapshot())
+	a.body["synod_snapshot_changed"] = true
+	got := s.apply(primary, a)
+	if got.status != 200 || strings.Contains(got.body, "network_info") {
+		t.Errorf("the first request with the new snapshot gets %d and %d bytes, want 200 without keys", got.status, len(got.body))
+	}
+	s.poll("the keys after the commit", awaitKeys)
 }

@@ -176,7 +176,7 @@ func (n *Node) openLedger() error {
 		return &core.Error{Exit: core.ExitValidation, Err: fmt.Errorf("On start, ledger directory should not exist or be empty (%s)", dir)} //nolint:staticcheck // CCF's text, compared by its suites
 	}
 	n.ledger, err = ledger.Open(ledger.Config{
-		Dir: dir, ReadOnlyDirs: n.cfg.Ledger.ReadOnlyDirectories, Log: n.log.Logger, After: n.initial.Seqno,
+		Dir: dir, ReadOnlyDirs: n.cfg.Ledger.ReadOnlyDirectories, Log: n.log.Logger, After: n.initial.Seqno(),
 		Recover: n.cfg.Command.Type == config.CommandRecover, FS: cmp.Or(n.opts.LedgerDisk, n.disk()),
 	})
 	if errors.Is(err, ledger.ErrInUse) {

@@ -111,7 +111,7 @@ func (c *CatchUp) requestSnapshot() error {
 
 // LogStart returns the last transaction before the beginning of this node's log.
 func (c *CatchUp) LogStart() synod.SeqNo {
-	return max(c.initial.Seqno, synod.SeqNo(c.resumedFrom.Load()))
+	return max(c.initial.Seqno(), synod.SeqNo(c.resumedFrom.Load()))
 }
 
 // NoteOffer records that the node with raft ID from offers a snapshot. The replica goroutine
@@ -189,7 +189,7 @@ func (c *CatchUp) resumeFrom(ctx context.Context, client *http.Client, address s
 		return err
 	}
 	defer f.Close()
-	response, next, err := c.client.AskToJoin(ctx, client, address, f.Name.SeqNo)
+	response, next, err := c.client.AskToJoin(ctx, client, address, join.From{After: f.Name.SeqNo})
 	switch {
 	case err != nil:
 		return err

@@ -1,7 +1,6 @@
 package filesync
 
 import (
-	"crypto/x509"
 	"encoding/hex"
 	"errors"
 	"fmt"
@@ -12,12 +11,10 @@ import (
 
 	"synod"
 	"synod/app"
-	"synod/internal/crypto/identity"
 	"synod/internal/node/core"
 	"synod/internal/node/join"
 	"synod/internal/store/ledger"
 	"synod/internal/store/snapshot"
-	"synod/internal/store/tables"
 )
 
 // mayReadSnapshots allows the content of snapshots to all who may read the ledger, and on an interface that was opened
@@ -81,9 +78,6 @@ func (s *FileServer) ServeSnapshot(c *app.Context) error {
 		return err
 	}
 	f := &sentFile{name: name, size: opened.Size, digests: &s.snapshotDigests, open: func() (file, error) { return s.Snapshots.Open(name) }}
-	if c.Request.Method == http.MethodHead && joinsFrom(c, opened.Name.SeqNo) {
-		opened.Await()
-	}
 	if err := opened.Close(); err != nil {
 		return err
 	}
@@ -116,17 +110,6 @@ func (s *FileServer) ServeSnapshot(c *app.Context) error {
 	c.SetHeader("content-range", fmt.Sprintf("bytes %d-%d/%d", start, last, f.size))
 	f.sendBytes(c, 206, start, end)
 	return nil
-}
-
-// joinsFrom reports whether the caller is a node that has asked to join from the snapshot at seqno; see KeepWithheld.
-func joinsFrom(c *app.Context, seqno synod.SeqNo) bool {
-	cert, err := x509.ParseCertificate(c.Request.ClientCert)
-	if err != nil {
-		return false
-	}
-	id := []byte(identity.NodeIDOf(cert.PublicKey))
-	start, _, err := tables.GetJSON[synod.SeqNo](c.Tx(), tables.NodeStarts, id)
-	return err == nil && start == seqno && c.Tx().Has(tables.Nodes, id)
 }
 
 // withhold refuses a snapshot, and tells a joining node what it needs to fetch the file later; see join.WithheldError.

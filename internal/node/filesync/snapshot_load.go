@@ -119,6 +119,10 @@ func (s *SnapshotLoader) Load(ctx context.Context, start *join.Start) (*consensu
 			return nil, err
 		}
 	}
+	err = s.skipTo(loaded.TxID.SeqNo)
+	if err != nil {
+		return nil, err
+	}
 	s.backfill.after(loaded.TxID.SeqNo, loaded.Tree.Root())
 	s.Tree.Adopt(loaded.Tree)
 	s.Machine.Begin(loaded.TxID.SeqNo)
@@ -132,6 +136,15 @@ func (s *SnapshotLoader) Load(ctx context.Context, start *join.Start) (*consensu
 		}
 	}
 	return begin, s.TellGate(loaded)
+}
+
+// skipTo lets the log begin after a snapshot that is newer than the one for which the ledger was opened.
+func (s *SnapshotLoader) skipTo(seqno synod.SeqNo) error {
+	log := s.backfill.Ledger
+	if !s.changed || log.Committed() >= seqno {
+		return nil
+	}
+	return log.Skip(seqno, log.Committed())
 }
 
 // loadedConfiguration returns raft's configuration from the state of a snapshot.

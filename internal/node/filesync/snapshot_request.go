@@ -24,11 +24,11 @@ func putLogStart(tx *kv.Tx, node synod.NodeID) error {
 	return tables.PutJSON(tx, tables.NodeStarts, []byte(node), start)
 }
 
-// ServeCreateSnapshot triggers a snapshot for an operator. A follower redirects and does not
-// forward, so that the interface which the client has reached decides.
+// ServeCreateSnapshot triggers a snapshot for an operator, or for a trusted node that needs one to join. A follower
+// redirects and does not forward, so that the interface which the client has reached decides.
 func (s *FileServer) ServeCreateSnapshot(c *app.Context) error {
 	switch {
-	case !s.Listeners.Enables(c.Request.Interface, core.CreateSnapshots):
+	case !s.Listeners.Enables(c.Request.Interface, core.CreateSnapshots) && !s.Roster.OfTrustedNode(c.Request.ClientCert):
 		return synod.Errorf(404, synod.CodeResourceNotFound,
 			"This interface creates no snapshots: use an interface with %s in its enabled_operator_features.", core.CreateSnapshots)
 	case s.State.Startup() != core.StatePartOfNetwork:

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
-	"time"
+	"sync/atomic"
 
 	"synod"
 	"synod/internal/base/ctxtime"
@@ -27,15 +27,15 @@ type StartSnapshot struct {
 	StartSnapshotDeps
 	client *join.Client
 
-	withheld *join.WithheldError // the chosen snapshot, if File comes only with FetchWithheld
-	kept     time.Time           // the last request of KeepWithheld
+	withheld *withheldSnapshot // the chosen snapshot, if File comes only with FetchWithheld
+	changed  bool              // the node has chosen another snapshot since its first join request
+	seqno    atomic.Uint64
 
 	File     *snapshot.File // nil if there is none, or if it is no longer needed
 	SignedBy string         // PEM of the service whose node signed it; final before the store has a row
 	previous bool           // at a join: signedBy is an earlier service. Certificates cannot tell, because they are renewed
 	Evidence *ledger.Entry  // set for a snapshot of an earlier identity; see snapshot.Origin
 	Digest   [32]byte       // set by ChooseToJoin, or by the first LoadInto
-	Seqno    synod.SeqNo    // seqno of the state with which this node began, 0 without a snapshot; safe to read from any goroutine
 }
 
 // StartSnapshotDeps has what the StartSnapshot uses of its node. All fields are required.
@@ -50,6 +50,9 @@ type StartSnapshotDeps struct {
 func NewStartSnapshot(client *join.Client, deps StartSnapshotDeps) *StartSnapshot {
 	return &StartSnapshot{StartSnapshotDeps: deps, client: client}
 }
+
+// Seqno returns the seqno of the state with which this node began, or 0 without a snapshot. Any goroutine may call it.
+func (s *StartSnapshot) Seqno() synod.SeqNo { return synod.SeqNo(s.seqno.Load()) }
 
 // ChooseToJoin chooses the newest valid snapshot for a node that joins. It first fetches the
 // service's newest one, if so configured.
@@ -79,7 +82,8 @@ func (s *StartSnapshot) ChooseToJoin(ctx context.Context) error {
 		s.chooseWithheld(ctx, withheld)
 		return f.Close()
 	}
-	s.File, s.Seqno, s.Digest = f, f.Name.SeqNo, digest
+	s.File = f
+	s.choose(f.Name.SeqNo, digest)
 	s.Log.Info(ctx, "Joining from snapshot", slog.String("file", f.Path), slog.Uint64("seqno", uint64(f.Name.SeqNo)))
 	return nil
 }
@@ -134,7 +138,8 @@ func (s *StartSnapshot) ChooseToRecover(ctx context.Context, previous string) er
 		s.Log.Info(ctx, "Reading the whole ledger: the newest snapshot is from before an earlier recovery", slog.String("file", f.Path))
 		return f.Close()
 	}
-	s.File, s.Seqno = f, f.Name.SeqNo
+	s.File = f
+	s.seqno.Store(uint64(f.Name.SeqNo))
 	s.Log.Info(ctx, "Recovering from snapshot", slog.String("file", f.Path), slog.Uint64("seqno", uint64(f.Name.SeqNo)))
 	return nil
 }
@@ -206,7 +211,7 @@ func (s *StartSnapshot) fetchNewest(ctx context.Context) error {
 	j := &s.Config.Command.Join
 	var err error
 	for range max(j.FetchSnapshotTries, 1) {
-		err = s.fetch(ctx, "https://"+j.TargetRPCAddress+"/node/snapshot")
+		_, _, err = s.fetch(ctx, "https://"+j.TargetRPCAddress+"/node/snapshot", [32]byte{})
 		_, isWithheld := errors.AsType[*join.WithheldError](err)
 		if err == nil || isWithheld || errors.Is(err, join.ErrNoSnapshot) || errors.Is(err, join.ErrForeign) {
 			return err
@@ -218,16 +223,19 @@ func (s *StartSnapshot) fetchNewest(ctx context.Context) error {
 	return err
 }
 
-// fetch fetches, verifies and saves a snapshot. Once a snapshot is chosen, fetch accepts no other.
-func (s *StartSnapshot) fetch(ctx context.Context, url string) error {
+// fetch fetches, verifies and saves a snapshot. Unless want is zero, the snapshot must have that digest.
+func (s *StartSnapshot) fetch(ctx context.Context, url string, want [32]byte) (name ledger.SnapshotName, digest [32]byte, err error) {
 	client := s.client.Open()
 	defer client.CloseIdleConnections()
 	limit := join.FetchLimit{Bytes: s.Config.Command.Join.FetchSnapshotSizeMax, Key: join.LimitKey}
-	_, err := s.client.Fetch(ctx, client, url, limit, func(in *snapshot.Incoming) error {
+	name, err = s.client.Fetch(ctx, client, url, limit, func(in *snapshot.Incoming) error {
 		return s.tryServices(ctx, func(service string) error {
-			_, err := in.Keep(ctx, snapshot.Trust{Service: []byte(service), Digest: s.Digest})
+			proof, err := in.Keep(ctx, snapshot.Trust{Service: []byte(service), Digest: want})
+			if err == nil {
+				digest = proof.Digest
+			}
 			return err
 		})
 	})
-	return err
+	return name, digest, err
 }

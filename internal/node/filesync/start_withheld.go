@@ -5,79 +5,137 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"net/http"
 	"time"
 
-	"synod/internal/base/ctxtime"
+	"synod"
+	"synod/internal/base/backoff"
 	"synod/internal/node/join"
 	"synod/internal/store/snapshot"
 )
 
+// A joining node chooses its snapshot before the vote, and gets the content after it. A vote can take days. Meanwhile the
+// file's node can end, and retention or max_snapshots can remove the file. The joining node then changes to a newer
+// snapshot, and asks to join again; see join.From.
+
 const (
-	// keepEvery is the time between two requests of KeepWithheld. A node spares a snapshot for longer after each request.
-	keepEvery = 20 * time.Second
-	// withheldPatience is how long a trusted node repeats a failed fetch, and withheldPause the time between two attempts.
-	// The node cannot change to another snapshot, and a new node would need a new vote.
-	withheldPatience = time.Minute
-	withheldPause    = 250 * time.Millisecond
+	// requestPauseMin is the first pause between two requests for a new snapshot. It doubles up to requestPauseMax,
+	// because a large snapshot takes long to write.
+	requestPauseMin = 10 * time.Second
+	requestPauseMax = 10 * time.Minute
 )
+
+// ErrAskAgain means that the node has no snapshot yet with which it could use the response to its join request.
+var ErrAskAgain = errors.New("the snapshot with which this node has asked to join is not available")
+
+// withheldSnapshot is a chosen snapshot whose content the node does not have yet.
+type withheldSnapshot struct {
+	*join.WithheldError
+	isGone bool // from its URL
+
+	nextRequest  time.Time
+	requestPause time.Duration
+}
 
 // chooseWithheld chooses a snapshot by its digest. The content follows when the service trusts this node.
 func (s *StartSnapshot) chooseWithheld(ctx context.Context, w *join.WithheldError) {
-	s.withheld = w
-	s.Seqno = w.Name.SeqNo
-	s.Digest = w.Digest
-	s.Log.Info(ctx, "Joining from snapshot, which follows after the vote", slog.String("url", w.URL), slog.Uint64("seqno", uint64(s.Seqno)))
+	s.withheld = &withheldSnapshot{WithheldError: w}
+	s.choose(w.Name.SeqNo, w.Digest)
+	s.Log.Info(ctx, "Joining from snapshot, which follows after the vote", slog.String("url", w.URL), slog.Uint64("seqno", uint64(s.Seqno())))
 }
 
-// KeepWithheld is for a node that waits for votes. It asks for the chosen snapshot now and then, so that
-// files_cleanup.max_snapshots spares the file. It fails if the file is gone, so that nobody votes in vain.
-func (s *StartSnapshot) KeepWithheld(ctx context.Context, client *http.Client) error {
-	if s.withheld == nil || time.Since(s.kept) < keepEvery {
+// From returns what the next join request says about the snapshot.
+func (s *StartSnapshot) From() join.From { return join.From{After: s.Seqno(), Changed: s.changed} }
+
+// ChooseNewer is for a node whose withheld snapshot the service has refused as too old. It reports whether the node has
+// found a newer one.
+func (s *StartSnapshot) ChooseNewer(ctx context.Context, target string) bool {
+	before := s.Seqno()
+	if s.withheld != nil {
+		s.Log.WarnIfFailed(ctx, "failed to find a newer snapshot", s.takeNewest(ctx, target))
+	}
+	return s.Seqno() > before
+}
+
+// FetchWithheld fetches the chosen snapshot, unless this node has it. The service must trust this node. After
+// ErrAskAgain, the node must send another join request, and then call FetchWithheld again.
+func (s *StartSnapshot) FetchWithheld(ctx context.Context, target string) error {
+	w := s.withheld
+	if w == nil {
 		return nil
 	}
-	s.kept = time.Now()
-	req, err := http.NewRequestWithContext(ctx, http.MethodHead, s.withheld.URL, nil)
-	if err != nil {
+	if !w.isGone {
+		name, _, err := s.fetch(ctx, w.URL, w.Digest)
+		if err == nil {
+			return s.open(name.String())
+		}
+		if isFinal(err) {
+			return err
+		}
+		_, mayLearn := errors.AsType[*join.WithheldError](err) // that node does not know of the vote yet
+		w.isGone = !mayLearn
+	}
+	err := s.takeNewest(ctx, target)
+	switch {
+	case isFinal(err):
 		return err
-	}
-	resp, err := client.Do(req)
-	if err != nil {
-		return nil //nolint:nilerr // that node may be back in time
-	}
-	defer resp.Body.Close()
-	if resp.StatusCode == http.StatusNotFound {
-		return s.lost(errors.New("that node no longer has it"))
+	case err != nil:
+		s.requestSnapshot(ctx, target)
+		return fmt.Errorf("%w: %w", ErrAskAgain, err)
+	case s.withheld != nil || s.Seqno() != w.Name.SeqNo:
+		return ErrAskAgain
 	}
 	return nil
 }
 
-// FetchWithheld fetches the chosen snapshot, unless this node has it. The service must trust this node.
-func (s *StartSnapshot) FetchWithheld(ctx context.Context) error {
-	if s.withheld == nil {
+// isFinal reports whether no other attempt should follow a failed fetch.
+func isFinal(err error) bool { return errors.Is(err, snapshot.ErrReplaced) || localFault(err) }
+
+// takeNewest takes the primary's newest snapshot, if that is the chosen one or a newer one.
+func (s *StartSnapshot) takeNewest(ctx context.Context, target string) error {
+	chosen := s.Seqno()
+	// One less, because since is exclusive on some interfaces.
+	name, digest, err := s.fetch(ctx, fmt.Sprintf("https://%s/node/snapshot?since=%d", target, chosen-1), [32]byte{})
+	w, isWithheld := errors.AsType[*join.WithheldError](err)
+	switch {
+	case isWithheld && w.Name.SeqNo > chosen:
+		s.changed = true
+		s.chooseWithheld(ctx, w)
 		return nil
+	case err != nil:
+		return err
+	case name.SeqNo > chosen:
+		s.changed = true
+		s.choose(name.SeqNo, digest)
+		s.Log.Info(ctx, "Joining from a newer snapshot", slog.Uint64("seqno", uint64(name.SeqNo)))
+	case digest != s.Digest: // a join request names only the seqno, so the service could not tell the two apart
+		return snapshot.ErrReplaced
 	}
-	end := time.Now().Add(withheldPatience)
-	err := s.fetch(ctx, s.withheld.URL)
-	for mayPass(err) && time.Now().Before(end) && ctx.Err() == nil {
-		_ = ctxtime.Sleep(ctx, withheldPause) // the next request fails at once
-		err = s.fetch(ctx, s.withheld.URL)
-	}
-	if err != nil {
-		return s.lost(err)
-	}
-	s.File, err = s.Snapshots.Open(s.withheld.Name.String())
-	if err != nil {
-		return s.lost(err)
-	}
-	return nil
+	return s.open(name.String())
 }
 
-// mayPass reports whether a fetch has failed for a reason that can pass.
-func mayPass(err error) bool {
-	return err != nil && !errors.Is(err, join.ErrNoSnapshot) && !errors.Is(err, snapshot.ErrReplaced) && !errors.Is(err, snapshot.ErrDigest)
+func (s *StartSnapshot) choose(seqno synod.SeqNo, digest [32]byte) {
+	s.seqno.Store(uint64(seqno))
+	s.Digest = digest
 }
 
-func (s *StartSnapshot) lost(cause error) error {
-	return fmt.Errorf("cannot fetch %s, the snapshot with which this node has asked to join: %w. Remove this node from the service, and start a new one", s.withheld.URL, cause)
+// open makes a fetched file the chosen snapshot.
+func (s *StartSnapshot) open(name string) (err error) {
+	s.withheld = nil
+	s.File, err = s.Snapshots.Open(name)
+	return err
+}
+
+// requestSnapshot asks the primary to write a snapshot. Only primaries write them, so a new primary may have none.
+func (s *StartSnapshot) requestSnapshot(ctx context.Context, target string) {
+	w := s.withheld
+	if w == nil || time.Now().Before(w.nextRequest) {
+		return
+	}
+	err := s.client.RequestSnapshot(ctx, target)
+	if err != nil {
+		s.Log.WarnIfFailed(ctx, "failed to request a snapshot; members can propose trigger_snapshot", err)
+		return
+	}
+	w.requestPause = backoff.Next(w.requestPause, requestPauseMin, requestPauseMax)
+	w.nextRequest = time.Now().Add(w.requestPause)
 }

@@ -42,6 +42,7 @@ type Admission struct {
 type AdmissionDeps struct {
 	Config     *config.Config
 	Log        core.Logger
+	Self       synod.NodeID
 	Origin     *core.Origin
 	JoinPolicy *core.JoinPolicy
 	State      *core.State
@@ -103,16 +104,22 @@ func (a *Admission) ServeJoin(c *app.Context) error {
 	if known && in.Reader != c.Tx().Has(tables.NodeReaders, []byte(id)) {
 		return synod.Errorf(400, synod.CodeInvalidNodeState, "A node cannot change between read replica and voter: start a new node.")
 	}
+	if known && info.Status == tables.NodePending && a.Roster.Retired(a.Self) {
+		return a.Locator.RedirectToPrimary(c, "/node/join") // this node will not learn of the vote
+	}
 	if known && info.Status == tables.NodePending {
 		if err := a.checkPending(c, id, cert.PublicKey, info.QuoteInfo); err != nil {
 			return err
 		}
 	}
+	if info.Status == tables.NodeTrusted && in.awaitsStart(c.Tx(), id) && !a.Replica.Role().Leading {
+		return a.Locator.RedirectToPrimary(c, "/node/join")
+	}
 	if known {
 		if err := a.recordLogStart(c, id, info, in.StartupSeqno); err != nil {
 			return err
 		}
-		return a.respondKnown(c, id, info, in.Synod)
+		return a.respondKnown(c, id, info, &in)
 	}
 	if !a.Replica.Role().Leading {
 		return a.Locator.RedirectToPrimary(c, "/node/join")
@@ -148,9 +155,18 @@ func (a *Admission) recordLogStart(c *app.Context, id synod.NodeID, info tables.
 	return tables.PutJSON(c.Tx(), tables.NodeStarts, []byte(id), *start)
 }
 
+// awaitsStart reports whether a node has changed its snapshot, and tx does not have the new one yet; see From.
+func (in *joinRequest) awaitsStart(tx app.Tx, id synod.NodeID) bool {
+	if !in.SnapshotChanged || in.StartupSeqno == nil {
+		return false
+	}
+	recorded, _, err := tables.GetJSON[uint64](tx, tables.NodeStarts, []byte(id))
+	return err != nil || recorded != *in.StartupSeqno
+}
+
 // respondKnown tells a node that asked before how it stands.
-func (a *Admission) respondKnown(c *app.Context, id synod.NodeID, info tables.NodeInfo, spoken *Versions) error {
-	version, err := joinVersion(spoken)
+func (a *Admission) respondKnown(c *app.Context, id synod.NodeID, info tables.NodeInfo, in *joinRequest) error {
+	version, err := joinVersion(in.Synod)
 	if err != nil {
 		return err
 	}
@@ -159,7 +175,7 @@ func (a *Admission) respondKnown(c *app.Context, id synod.NodeID, info tables.No
 	case tables.NodeRetired:
 		return synod.Errorf(400, synod.CodeInvalidNodeState, "Joining node is not in expected state (%s).", info.Status)
 	case tables.NodeTrusted:
-		network, err := a.networkInfo(id)
+		network, err := a.networkInfo(id, in)
 		if err != nil {
 			return err
 		}
@@ -200,9 +216,12 @@ func joinVersion(spoken *Versions) (int, error) {
 
 // networkInfo returns the service's secrets for a trusted node, or nil until the trust is
 // committed.
-func (a *Admission) networkInfo(id synod.NodeID) (*networkInfo, error) {
+func (a *Admission) networkInfo(id synod.NodeID, in *joinRequest) (*networkInfo, error) {
 	tx := a.Store.BeginCompacted()
 	defer tx.Release()
+	if in.awaitsStart(tx, id) {
+		return nil, nil
+	}
 	keys, err := a.gate.Release(tx, id)
 	if keys == nil {
 		return nil, err

@@ -93,18 +93,26 @@ func (j *Client) Open() *http.Client {
 	}
 }
 
-// AskToJoin sends one request to join. after is the transaction after which this node's log
-// begins. next is the address for the next request, if it is another one.
-func (j *Client) AskToJoin(ctx context.Context, client *http.Client, target string, after synod.SeqNo) (response *Response, next string, err error) {
+// From says where the log of a joining node begins.
+type From struct {
+	After synod.SeqNo // the seqno of its snapshot, or 0
+	// Changed says that the node has chosen this snapshot after its first request. A giver of the keys knows the key
+	// holders only up to the request that it has committed, and the snapshot could skip later ones. So the giver
+	// must commit the new seqno first.
+	Changed bool
+}
+
+// AskToJoin sends one request to join. next is the address for the next request, if it is another one.
+func (j *Client) AskToJoin(ctx context.Context, client *http.Client, target string, from From) (response *Response, next string, err error) {
 	info, err := j.Listeners.NodeInfo(j.ID, j.Platform)
 	if err != nil {
 		return nil, "", err
 	}
 	body, err := json.Marshal(joinRequest{
 		NodeInfoNetwork: tables.NodeInfo{NodeToNodeInterface: info.NodeToNodeInterface, RPCInterfaces: info.RPCInterfaces, WillLocallySealLedgerSecrets: info.WillLocallySealLedgerSecrets},
-		QuoteInfo:       info.QuoteInfo, PublicEncryptionKey: info.EncryptionPubKey, StartupSeqno: new(uint64(after)),
+		QuoteInfo:       info.QuoteInfo, PublicEncryptionKey: info.EncryptionPubKey, StartupSeqno: new(uint64(from.After)),
 		CertificateSigningRequest: info.CertificateSigningRequest, NodeData: info.NodeData, Synod: &SpokenJoins, KeyProof: j.KeyProof,
-		Statement: j.Statement, Reader: j.ReadReplica,
+		Statement: j.Statement, Reader: j.ReadReplica, SnapshotChanged: from.Changed,
 	})
 	if err != nil {
 		return nil, "", err
@@ -126,7 +134,13 @@ func (j *Client) AskToJoin(ctx context.Context, client *http.Client, target stri
 	if err != nil {
 		return nil, "", err
 	}
-	return j.readResponse(resp, text)
+	response, next, err = j.readResponse(resp, text)
+	ignoresChange := response != nil && response.Synod != nil && response.Synod.Version < fetchesWhenTrusted
+	if from.Changed && ignoresChange && info.QuoteInfo.OnHardware() {
+		return nil, "", fmt.Errorf("%w: this node had to change its snapshot, which %s, a node of 0.6.0, cannot confirm: remove this node from the service, and start a new one",
+			ErrRefused, target)
+	}
+	return response, next, err
 }
 
 func (j *Client) readResponse(resp *http.Response, text []byte) (*Response, string, error) {
@@ -148,7 +162,11 @@ func (j *Client) readResponse(resp *http.Response, text []byte) (*Response, stri
 		return nil, to.Host, nil
 	case code >= 400 && code < 500:
 		// CCF's test suites search for the body in the log (CCF: tests/infra/network.py).
-		return nil, "", fmt.Errorf("%w: %s responded with %s: %s", ErrRefused, resp.Request.URL.Host, resp.Status, text)
+		refusal := ErrRefused
+		if bytes.Contains(text, []byte(synod.CodeStartupSeqnoIsOld)) {
+			refusal = ErrSnapshotTooOld
+		}
+		return nil, "", fmt.Errorf("%w: %s responded with %s: %s", refusal, resp.Request.URL.Host, resp.Status, text)
 	default:
 		return nil, "", fmt.Errorf("status %d: %s", code, text)
 	}
@@ -198,6 +216,8 @@ func (j *Client) ProveKey(ctx context.Context) []byte {
 var (
 	// ErrRefused means that the service refuses this node permanently.
 	ErrRefused = errors.New("join refused")
+	// ErrSnapshotTooOld is the ErrRefused for a node that needs a newer snapshot.
+	ErrSnapshotTooOld = fmt.Errorf("%w", ErrRefused)
 	// ErrForeign means that the other side is not a node of this service. CCF's test suites
 	// search for the text (CCF: tests/infra/network.py).
 	ErrForeign = errors.New("invalid cert on handshake")

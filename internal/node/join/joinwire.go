@@ -13,7 +13,7 @@ import (
 // by one. Version 3 is that of release 0.6.0.
 var SpokenJoins = Versions{Oldest: 3, Newest: fetchesWhenTrusted}
 
-// fetchesWhenTrusted is the first version in which a node understands a WithheldError.
+// fetchesWhenTrusted is the first version in which a node understands a WithheldError, and SnapshotChanged.
 const fetchesWhenTrusted = 4
 
 // Versions is a range of versions.
@@ -44,6 +44,8 @@ type joinRequest struct {
 	Reader bool `json:"synod_reader,omitempty"`
 	// KeyProof proves that the node has the service's keys; see proveKey.
 	KeyProof tables.Bytes `json:"synod_key_proof,omitempty"`
+	// SnapshotChanged asks for the keys only once StartupSeqno is committed; see From.
+	SnapshotChanged bool `json:"synod_snapshot_changed,omitempty"`
 }
 
 // Response is the response to a joinRequest.

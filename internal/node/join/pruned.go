@@ -30,7 +30,7 @@ func (a *Admission) catchesUp(in *joinRequest) bool {
 
 func snapshotAdvice(in *joinRequest) string {
 	if in.fetchesTooEarly() {
-		return "Copy the primary's newest snapshot into the node's snapshots.directory: a node of 0.6.0 cannot fetch it from this service."
+		return "Copy the primary's newest snapshot into the node's snapshots.directory: a node of 0.6.0 cannot fetch it from this service. Or start a node of the service's release."
 	}
 	return "Set command.join.fetch_recent_snapshot, or copy the primary's newest snapshot."
 }

@@ -10,6 +10,7 @@ import (
 
 	"synod/internal/base/progress"
 	"synod/internal/net/download"
+	"synod/internal/net/transport"
 	"synod/internal/store/ledger"
 	"synod/internal/store/snapshot"
 )
@@ -76,6 +77,25 @@ func (j *Client) Fetch(ctx context.Context, client *http.Client, target string, 
 		return name, errors.Join(fmt.Errorf("%s, after %d of %d bytes: %w", source.target, n, file.Size, err), in.Discard())
 	}
 	return name, errors.Join(keep(in), in.Discard())
+}
+
+// RequestSnapshot asks the primary to write a snapshot. The service must trust this node.
+func (j *Client) RequestSnapshot(ctx context.Context, target string) error {
+	client := j.Open()
+	client.CheckRedirect = transport.KeepTLS
+	defer client.CloseIdleConnections()
+	req, err := http.NewRequestWithContext(ctx, http.MethodPost, "https://"+target+"/node/snapshot:create", nil)
+	if err != nil {
+		return err
+	}
+	resp, err := client.Do(req)
+	if err != nil {
+		return err
+	}
+	if resp.StatusCode != http.StatusNoContent {
+		return download.Refusal(resp)
+	}
+	return resp.Body.Close()
 }
 
 // errGone is not ErrNoSnapshot: a node removes a snapshot because it has newer ones.

@@ -77,9 +77,21 @@ func (j *Joiner) Join(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		response, next, err := j.client.AskToJoin(ctx, client, target, j.initial.Seqno)
+		response, next, err := j.client.AskToJoin(ctx, client, target, j.initial.From())
+		isTrusted := err == nil && response != nil && response.NetworkInfo != nil
+		if isTrusted {
+			err = j.fetchSnapshot(ctx, target)
+		}
+		if errors.Is(err, join.ErrSnapshotTooOld) {
+			hasNewer := j.initial.ChooseNewer(ctx, target)
+			if hasNewer {
+				continue
+			}
+		}
 		switch {
-		case errors.Is(err, join.ErrRefused):
+		case ctx.Err() != nil:
+			return nil //nolint:nilerr // the node was told to stop
+		case errors.Is(err, join.ErrRefused), isTrusted && err != nil && !errors.Is(err, filesync.ErrAskAgain):
 			return err
 		case err != nil:
 			j.Log.LogAttrs(ctx, slog.LevelWarn, "join request failed; retrying", slog.String("target", target), slog.String("err", err.Error()))
@@ -90,23 +102,23 @@ func (j *Joiner) Join(ctx context.Context) error {
 		case next != "":
 			j.Log.Info(ctx, "Target node redirected to "+next)
 			target = next
-		case response.NetworkInfo != nil:
+		case isTrusted:
 			return j.becomeReplica(ctx, response)
 		case !waiting:
 			waiting = true
 			j.Log.Info(ctx, fmt.Sprintf("Node %s is waiting for votes of members to be trusted", j.ID.Node))
-		}
-		if waiting { // the service spares a snapshot only for a node that it knows
-			err = j.initial.KeepWithheld(ctx, client)
-			if err != nil {
-				return err
-			}
 		}
 		pause = backoff.Next(pause, join.FirstRetry, j.Config.Command.Join.RetryTimeout)
 		if ctxtime.Sleep(ctx, pause) != nil {
 			return nil //nolint:nilerr // the node was told to stop
 		}
 	}
+}
+
+func (j *Joiner) fetchSnapshot(ctx context.Context, target string) error {
+	ctx, done := j.Progress.Show(ctx)
+	defer done()
+	return j.initial.FetchWithheld(ctx, target)
 }
 
 // becomeReplica uses the service's response to make this node a replica, after the node was
@@ -121,13 +133,6 @@ func (j *Joiner) becomeReplica(ctx context.Context, response *join.Response) err
 	if _, ok := join.SpokenJoins.Agree(join.Versions{Oldest: start.Version, Newest: start.Version}); !ok {
 		return fmt.Errorf("%w: the service uses version %d of the join protocol, this node supports %d to %d: upgrade one release at a time",
 			join.ErrRefused, start.Version, join.SpokenJoins.Oldest, join.SpokenJoins.Newest)
-	}
-	err := j.initial.FetchWithheld(ctx)
-	if ctx.Err() != nil {
-		return nil //nolint:nilerr // the node was told to stop
-	}
-	if err != nil {
-		return err
 	}
 	if err := j.AcceptKeys(&network.Keys, start.Origin, network.PublicOnly); err != nil {
 		return fmt.Errorf("%w: %w", join.ErrRefused, err)

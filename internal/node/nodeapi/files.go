@@ -24,7 +24,7 @@ func (n *API) fileRoutes(a *app.App) {
 	})
 	describe(a.Post("/snapshot:create", n.Files.ServeCreateSnapshot), text{
 		summary:     "Take a snapshot at the next signature",
-		description: "Only on interfaces with SnapshotCreate. Other nodes redirect to the primary.",
+		description: "Only for trusted nodes, and on interfaces with SnapshotCreate. Other nodes redirect to the primary.",
 	}).Forward(app.ForwardNever).Hide()
 
 	const access = "Needs the certificate of a member or of a trusted node, or an interface with LedgerChunkRead."

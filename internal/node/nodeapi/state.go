@@ -37,7 +37,7 @@ func (n *API) state(c *app.Context) (*nodewire.NodeState, error) {
 	}
 	out := &nodewire.NodeState{
 		NodeID: string(n.ID.Node), State: string(n.State.Startup()), StopNotice: n.State.StopNotice(),
-		LastSignedSeqno: signed, StartupSeqno: n.Initial.Seqno, LedgerFirstSeqno: n.Ledger.Oldest(), Progress: n.Progress.String(),
+		LastSignedSeqno: signed, StartupSeqno: n.Initial.Seqno(), LedgerFirstSeqno: n.Ledger.Oldest(), Progress: n.Progress.String(),
 		Retention: n.Retention(),
 	}
 	out.LastRecoveredSeqno, out.RecoveryTargetSeqno = n.privateProgress()

@@ -16,26 +16,18 @@ const idleMin = 5 * time.Minute
 // read. Everybody can read them, and this must not fill the disk.
 const busyMax = 3
 
-// awaitedMax is the maximum number of snapshots that are kept only for nodes that wait for votes. Everybody who has
-// the allowed binary can start such a node.
-const awaitedMax = 3
-
 // Collect removes old committed snapshots from the main directory, and returns their paths.
-// It keeps the newest keep snapshots. Of the others, it keeps the newest awaitedMax that are
-// awaited, and the newest busyMax that are being read. If keep is 0, it removes nothing.
+// It keeps the newest keep snapshots. Of the others, it keeps the newest busyMax that are
+// being read. If keep is 0, it removes nothing.
 func (d *Dir) Collect(keep int) (removed []string, err error) {
 	found, err := d.list(d.cfg.Main, false)
 	if err != nil || keep <= 0 {
 		return nil, err
 	}
 	sortBest(found)
-	busy, awaited := 0, 0
+	busy := 0
 	for _, old := range found[min(keep, len(found)):] {
 		if d.isProtected(old.Name) {
-			continue
-		}
-		if awaited < awaitedMax && d.isAwaited(old.Path) {
-			awaited++
 			continue
 		}
 		ok, err := d.removeUnless(busy < busyMax, old.Path)
@@ -54,22 +46,6 @@ func (d *Dir) Collect(keep int) (removed []string, err error) {
 		}
 	}
 	return removed, nil
-}
-
-// Await says that a joining node will fetch the file. For some minutes, readers of other snapshots cannot displace it.
-func (f *File) Await() {
-	d := f.dir
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	u := d.use[f.Path]
-	u.awaited = d.cfg.Now()
-	d.use[f.Path] = u
-}
-
-func (d *Dir) isAwaited(path string) bool {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	return d.cfg.Now().Sub(d.use[path].awaited) < idleMin
 }
 
 // Protect names the snapshot that has the only verified copy of the state before pruned ledger files. The Dir never

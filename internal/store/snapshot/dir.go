@@ -43,9 +43,8 @@ type Dir struct {
 
 // A usage records the readers of a file.
 type usage struct {
-	open    int
-	last    time.Time // time of the last close
-	awaited time.Time // time of the last Await
+	open int
+	last time.Time // time of the last close
 }
 
 // A Found is a committed snapshot file.
@@ -282,7 +281,7 @@ func (d *Dir) count(path string, by int) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	u := d.use[path]
-	d.use[path] = usage{open: u.open + by, last: d.cfg.Now(), awaited: u.awaited}
+	d.use[path] = usage{open: u.open + by, last: d.cfg.Now()}
 }
 
 func (d *Dir) path(name string) string { return filepath.Join(d.cfg.Main, name) }

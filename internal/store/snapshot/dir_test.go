@@ -242,27 +242,6 @@ func TestCollectBeingRead(t *testing.T) {
 	}
 }
 
-func TestAwaitedSnapshotsAreLimitedInNumberAndTime(t *testing.T) {
-	disk := faultfs.New()
-	now := time.Now()
-	d := testkit.Must(OpenDir(Config{Main: "main", FS: disk, Now: func() time.Time { return now }}))
-	for i := range 20 {
-		name := fmt.Sprintf("snapshot_%d_%d.committed", 2*i+1, 2*i+2)
-		disk.WriteFile("main/"+name, []byte("x"))
-		f := testkit.Must(d.Open(name))
-		f.Await()
-		testkit.NoError(t, f.Close())
-	}
-	for _, want := range []int{2 + awaitedMax + busyMax, 2} {
-		testkit.Must(d.Collect(2))
-		left := testkit.Must(d.List())
-		if len(left) != want {
-			t.Errorf("%d are left, want %d: %v", len(left), want, left)
-		}
-		now = now.Add(idleMin)
-	}
-}
-
 func TestReceiveKeepsOnlyWholeVerifiedSnapshots(t *testing.T) {
 	s := newService(t, 2)
 	b, trust := s.snapshot()
