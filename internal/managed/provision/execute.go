@@ -149,6 +149,7 @@ func (w *worker) startNode(ctx context.Context, s plan.Step) error {
 		spec.Genesis = first
 	case driver.KindJoin:
 		spec.Join = driver.Join{Target: w.seen.JoinAddress(), ServiceCertificate: w.seen.Service.Certificate, History: s.History, Reader: s.Reader}
+		spec.Join.FetchSnapshot = w.snapshotFetcher(rel)
 	case driver.KindRecover:
 		err := w.withProgress(ctx, func(ctx context.Context) error { return w.prepareRecovery(ctx, &spec) })
 		if err != nil {

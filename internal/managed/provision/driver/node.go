@@ -67,6 +67,8 @@ type Join struct {
 	// History names the disk with earlier ledger files that the new node brings; nil for none. Only
 	// drivers whose nodes have disks of their own get it.
 	History *History
+	// FetchSnapshot puts the service's snapshot into a directory of this machine. It is nil if the node fetches its own.
+	FetchSnapshot func(ctx context.Context, dir string) `json:"-"`
 }
 
 // Config returns command.join of a node's configuration.

@@ -177,6 +177,9 @@ func (d *Driver) prepare(ctx context.Context, home string, ordinal int, spec dri
 		if err == nil {
 			err = d.prepareJoin(ctx, home, config, spec)
 		}
+		if err == nil && spec.Join.FetchSnapshot != nil {
+			spec.Join.FetchSnapshot(ctx, filepath.Join(home, "snapshots"))
+		}
 	case driver.KindRecover:
 		if err = put("previous_cert.pem", []byte(spec.Recover.PreviousCertificate)); err == nil {
 			err = d.takeOver(ctx, home, spec.Network, spec.Recover)
