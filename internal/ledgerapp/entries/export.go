@@ -43,6 +43,8 @@ type Exported struct {
 	Complete synod.TxID `json:"completeUpTo,omitzero"`
 
 	WithoutMetadata int64 `json:"-"` // new lines that should have it, and do not
+	// NoPosition says why the file may not be continued once retention has removed its last entry.
+	NoPosition error `json:"-"`
 }
 
 // Export writes committed entries to out, in the ledger's order.
@@ -72,12 +74,16 @@ type exporter struct {
 	kept, added     int64      // entries, or lines of packs
 	withoutMetadata atomic.Int64
 
+	positionFile string
+	searched     synod.SeqNo // the output has all entries up to it; 0 if only last is known
+	noPosition   error
+
 	previous *manifest.Line // the last manifest in the file
 	tail     tail           // what follows it
 }
 
 func (x *exporter) result(name string) Exported {
-	result := Exported{Exported: x.added, Entries: x.kept + x.added, File: name, WithoutMetadata: x.withoutMetadata.Load()}
+	result := Exported{Exported: x.added, Entries: x.kept + x.added, File: name, WithoutMetadata: x.withoutMetadata.Load(), NoPosition: x.noPosition}
 	if x.previous != nil {
 		result.Complete = x.previous.Manifest.Last
 	}
@@ -122,10 +128,15 @@ func (x *exporter) originOf(ctx context.Context, row exportedRow) (*wire.Origin,
 
 func (x *exporter) writeLines(ctx context.Context, out io.Writer) error {
 	query := maps.Clone(x.Query)
-	if !x.last.IsZero() {
+	switch {
+	case x.searched != 0 && x.isSearched():
+		return nil
+	case x.searched != 0:
+		query.Set("fromTransactionId", x.afterSearched())
+	case !x.last.IsZero():
 		query.Set("fromTransactionId", x.last.String())
 	}
-	return x.Pages(ctx, query, func(page []wire.Entry) (bool, error) {
+	err := x.Pages(ctx, query, func(page []wire.Entry) (bool, error) {
 		if page[0].TransactionID == x.last.String() {
 			if err := x.writeRows(ctx, out, page[:1], max(1, x.lastPlace.Line)); err != nil { // the rest of a pack
 				return false, err
@@ -152,6 +163,8 @@ func (x *exporter) writeLines(ctx context.Context, out io.Writer) error {
 		x.wrote(ctx, good)
 		return true, cmp.Or(writeErr, err)
 	})
+	x.searched = max(x.searched, seqnoOf(query.Get("toTransactionId")))
+	return err
 }
 
 // writeRows writes the rows of entries, without the first ones. Each repeats its entry's tags, so they are not held together.

@@ -52,6 +52,7 @@ func (x *exporter) toFile(ctx context.Context, name string) error {
 	if err := refuseCompressed(f); err != nil {
 		return fmt.Errorf("cannot continue %s: %w", name, err)
 	}
+	x.positionFile = name + positionSuffix
 	resume := x.resumeLines
 	if x.Complete {
 		resume = x.resumeParts
@@ -71,6 +72,9 @@ func (x *exporter) toFile(ctx context.Context, name string) error {
 		err = out.cut()
 	}
 	err = cmp.Or(err, f.Sync()) // also after a failure: the next run continues from these lines
+	if err == nil {
+		x.noPosition = x.savePosition(ctx)
+	}
 	if x.added > 0 {
 		return hint.Add(err, cmp.Or(hint.Of(err), "run the command again to resume"))
 	}
@@ -185,7 +189,7 @@ func (x *exporter) resumeLines(ctx context.Context, in io.Reader) (size int64, _
 		x.last, err = x.checkLine(ctx, last)
 	}
 	if isGone(err) {
-		return 0, hint.Add(err, goneHint)
+		return size, x.resumeAtPosition(ctx, err)
 	}
 	if err == nil && last != nil {
 		err = x.checkCount(ctx, entries)
