@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 
 	"synod"
@@ -15,93 +14,12 @@ import (
 )
 
 const (
-	// feedsMax is the maximum number of feeds on a node. Each feed reads the ledger
-	// separately.
-	feedsMax = 256
-	// callerFeedsMax is the maximum number of feeds of one caller. anonymousFeedsMax is the
-	// maximum for all callers without an identity together.
-	callerFeedsMax    = 32
-	anonymousFeedsMax = 128
-	// behindMax is the maximum number of feeds that are far behind, because each of them
-	// uses a whole core.
-	behindMax = 8
-	// callerBehindMax and anonymousBehindMax are the corresponding limits for one caller,
-	// and for callers without an identity.
-	callerBehindMax    = 2
-	anonymousBehindMax = 4
 	// behindBy is the number of missing transactions from which a feed counts as far
 	// behind.
 	behindBy = 1 << 12
 	// aliveEvery is the time after which a feed reports its position again.
 	aliveEvery = 10 * time.Second
 )
-
-// feeds counts the open feeds.
-type feeds struct {
-	mu      sync.Mutex
-	all     feedCount             // guarded by mu
-	callers map[string]*feedCount // guarded by mu; callers with open feeds
-}
-
-type feedCount struct{ open, behind int }
-
-// admits reports whether a caller may open another feed. The caller of admits holds mu.
-func (f *feeds) admits(caller string, behind bool) bool {
-	open, far := callerFeedsMax, callerBehindMax
-	if caller == "" {
-		open, far = anonymousFeedsMax, anonymousBehindMax
-	}
-	own := feedCount{}
-	if c := f.callers[caller]; c != nil {
-		own = *c
-	}
-	return f.all.open < feedsMax && own.open < open && (!behind || f.all.behind < behindMax && own.behind < far)
-}
-
-// enter counts a new feed. It returns false if a limit is reached.
-func (f *feeds) enter(caller string, behind bool) bool {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	if !f.admits(caller, behind) {
-		return false
-	}
-	f.add(caller, 1, behind)
-	return true
-}
-
-// add changes the counts by n. The caller holds mu.
-func (f *feeds) add(caller string, n int, behind bool) {
-	if f.callers == nil {
-		f.callers = map[string]*feedCount{}
-	}
-	own := f.callers[caller]
-	if own == nil {
-		own = &feedCount{}
-		f.callers[caller] = own
-	}
-	f.all.open, own.open = f.all.open+n, own.open+n
-	if behind {
-		f.all.behind, own.behind = f.all.behind+n, own.behind+n
-	}
-	if own.open == 0 {
-		delete(f.callers, caller)
-	}
-}
-
-// leave removes a feed from the counts.
-func (f *feeds) leave(caller string, behind bool) {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	f.add(caller, -1, behind)
-}
-
-// caughtUp records that a feed is no longer far behind.
-func (f *feeds) caughtUp(caller string) {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	f.all.behind--
-	f.callers[caller].behind--
-}
 
 func (h *History) farBehind(seqno synod.SeqNo) bool {
 	return seqno+behindBy < h.cfg.Committed().SeqNo
@@ -113,9 +31,7 @@ func (h *History) Admits(q app.FeedQuery) error {
 	if err != nil {
 		return err
 	}
-	h.feeds.mu.Lock()
-	defer h.feeds.mu.Unlock()
-	if !h.feeds.admits(q.Caller, h.farBehind(q.After)) {
+	if !h.feeds.Admits(q.Caller, h.farBehind(q.After)) {
 		return app.ErrTooManyFeeds
 	}
 	return nil
@@ -124,10 +40,10 @@ func (h *History) Admits(q app.FeedQuery) error {
 // Changes passes committed transactions to tell as they are committed. See app.History.
 func (h *History) Changes(ctx context.Context, q app.FeedQuery, tell func(*app.State) error, alive func(upTo synod.TxID) error) error {
 	behind := h.farBehind(q.After)
-	if !h.feeds.enter(q.Caller, behind) {
+	if !h.feeds.Enter(q.Caller, behind) {
 		return app.ErrTooManyFeeds
 	}
-	defer func() { h.feeds.leave(q.Caller, behind) }()
+	defer func() { h.feeds.Leave(q.Caller, behind) }()
 	f := feed{h: h, caller: q.Caller, next: q.After + 1, maps: q.Maps}
 	f.private = !q.MapsOnly || slices.ContainsFunc(q.Maps, func(m string) bool { return !isPublic(m) })
 	due := time.NewTicker(aliveEvery)
@@ -156,7 +72,7 @@ func (h *History) Changes(ctx context.Context, q app.FeedQuery, tell func(*app.S
 			}
 			if behind && !h.farBehind(f.next) {
 				behind = false
-				h.feeds.caughtUp(q.Caller)
+				h.feeds.CaughtUp(q.Caller)
 			}
 			if eager && f.next > last {
 				err = alive(h.upTo(last))
@@ -228,7 +144,7 @@ func (f *feed) read(ctx context.Context, last synod.SeqNo) (<-chan struct{}, err
 	if wait != nil {
 		return wait, nil
 	}
-	defer f.h.feedMemory.add(f.caller, -weightOf(read.states))
+	defer f.h.feedMemory.Add(f.caller, -weightOf(read.states))
 	err = f.tellAll(ctx, read.states)
 	f.next = max(f.next, read.upTo+1)
 	return atOnce, err

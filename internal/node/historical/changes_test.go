@@ -76,53 +76,15 @@ func TestChangesFollowTheLedgerFromAnyStart(t *testing.T) {
 	}
 }
 
-// TestFeedsAreBounded fills what a node and its callers may have.
-func TestFeedsAreBounded(t *testing.T) {
+func TestFeedAboveTheLimitIsRefused(t *testing.T) {
 	p := ccfPast(t)
-	enter := func(caller string, behind bool, want int) (n int) {
-		t.Helper()
-		for p.feeds.enter(caller, behind) {
-			n++
-		}
-		if n != want {
-			t.Errorf("%q has %d feeds, want %d", caller, n, want)
-		}
-		return n
+	open := 0
+	for p.feeds.Enter("", false) {
+		open++
 	}
-	leave := func(caller string, behind bool, n int) {
-		for range n {
-			p.feeds.leave(caller, behind)
-		}
-	}
-	enter("", true, anonymousBehindMax)
-	enter("alice", true, callerBehindMax)
-	enter("bob", true, callerBehindMax)
-	enter("carol", true, 0)
-	p.feeds.caughtUp("alice")
-	enter("alice", false, callerFeedsMax-callerBehindMax)
-	enter("carol", true, 1)
-	enter("", false, anonymousFeedsMax-anonymousBehindMax)
-	if u := p.Usage(); u.Feeds != anonymousFeedsMax+callerFeedsMax+callerBehindMax+1 || u.FeedsBehind != behindMax {
-		t.Errorf("got %+v, want %d feeds, %d of them behind", u, anonymousFeedsMax+callerFeedsMax+callerBehindMax+1, behindMax)
-	}
-	leave("alice", true, 1)
-	leave("alice", false, callerFeedsMax-1)
-	leave("bob", true, callerBehindMax)
-	leave("carol", true, 1)
-	leave("", true, anonymousBehindMax)
-	leave("", false, anonymousFeedsMax-anonymousBehindMax)
-	if len(p.feeds.callers) != 0 || p.feeds.all != (feedCount{}) {
-		t.Errorf("%v of %v are left", p.feeds.callers, p.feeds.all)
-	}
-	n := 0
-	for i := 0; i < 20; i++ {
-		for p.feeds.enter(fmt.Sprint(i), false) {
-			n++
-		}
-	}
-	err := p.Changes(t.Context(), app.FeedQuery{Caller: "x"}, nil, nil)
-	if n != feedsMax || !errors.Is(err, app.ErrTooManyFeeds) || !errors.Is(p.Admits(app.FeedQuery{}), app.ErrTooManyFeeds) {
-		t.Errorf("%d feeds, and one more: %v", n, err)
+	err := p.Changes(t.Context(), app.FeedQuery{}, nil, nil)
+	if p.Usage().Feeds != open || !errors.Is(err, app.ErrTooManyFeeds) || !errors.Is(p.Admits(app.FeedQuery{}), app.ErrTooManyFeeds) {
+		t.Errorf("%+v for %d feeds, and one more: %v", p.Usage(), open, err)
 	}
 }
 

@@ -2,7 +2,7 @@
 // and returns them with a proof that the present service certificate can verify. It also serves the
 // newest signed root, and consistency proofs, which it checks against that root.
 //
-// It only reads. Package host gives handlers access to it.
+// It only reads. Package host gives handlers access to it, and package feedlimit limits its feeds.
 //
 // An entry is accepted only if
 //
@@ -26,7 +26,7 @@
 // for concurrent use.
 //
 // Reading order: history.go, request.go, fetch.go, signature.go, signature_cache.go, confirm.go, proven.go, secret.go,
-// state.go, proof.go, later.go, service.go, root.go; file_error.go; for_indexes.go, scan.go, follow.go and prepare.go for indexes;
+// state.go, proof.go, later.go, service.go, root.go; file_error.go; writes.go, scan.go, follow.go and prepare.go for indexes;
 // at.go, checkpoint.go, changes.go, listed.go, governance.go, feed_memory.go, cover.go; verify_file.go for the scrubber;
-// horizon.go, kept.go, at_snapshot.go, follow_horizon.go and for_retention.go for a service with a horizon.
+// horizon.go, kept.go, at_snapshot.go, follow_horizon.go and kept_count.go for a service with a horizon.
 package historical

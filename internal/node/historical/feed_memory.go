@@ -4,8 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"runtime"
-	"sync"
 
 	"synod"
 )
@@ -13,63 +11,16 @@ import (
 // eventCopies is how often a transaction is copied while its event is made and sent.
 const eventCopies = 4
 
-// feedMemory bounds the transactions that feeds have read and not sent yet. A feed without room waits,
-// and its client gets the events later. Callers who hold nothing may use twice the limit, so one
-// caller who does not read stops only its own feeds.
-type feedMemory struct {
-	limit int64 // bytes; 0 for none
-	// reading has a place for each read from the ledger, whose size is known only afterwards.
-	reading chan struct{}
-
-	mu      sync.Mutex
-	held    int64            // guarded by mu, like all below
-	callers map[string]int64 // those who hold something
-	freed   chan struct{}    // closed at the next release; nil while nobody waits
-}
-
-func newFeedMemory(limit int64) *feedMemory {
-	return &feedMemory{limit: limit, reading: make(chan struct{}, min(runtime.GOMAXPROCS(0), behindMax)), callers: map[string]int64{}}
-}
-
-// full returns nil if a caller may read. Otherwise it returns a channel that is closed when that may have changed.
-func (m *feedMemory) full(caller string) <-chan struct{} {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	if m.limit == 0 || m.held < m.limit || m.callers[caller] == 0 && m.held < 2*m.limit {
-		return nil
-	}
-	if m.freed == nil {
-		m.freed = make(chan struct{})
-	}
-	return m.freed
-}
-
-// add counts bytes for a caller, or releases them if they are negative.
-func (m *feedMemory) add(caller string, bytes int64) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	m.held += bytes
-	m.callers[caller] += bytes
-	if m.callers[caller] == 0 {
-		delete(m.callers, caller)
-	}
-	if bytes < 0 && m.freed != nil {
-		close(m.freed)
-		m.freed = nil
-	}
-}
-
 // fetch reads some of the transactions up to last, and counts them until the caller releases their
 // weight. If there is no room, it returns only a channel to wait for.
 func (f *feed) fetch(ctx context.Context, last synod.SeqNo) (read changes, wait <-chan struct{}, err error) {
 	m := f.h.feedMemory
-	select {
-	case m.reading <- struct{}{}:
-	case <-ctx.Done():
-		return read, nil, ctx.Err()
+	err = m.BeginRead(ctx)
+	if err != nil {
+		return read, nil, err
 	}
-	defer func() { <-m.reading }()
-	wait = m.full(f.caller)
+	defer m.EndRead()
+	wait = m.Full(f.caller)
 	if wait != nil {
 		return read, wait, nil
 	}
@@ -83,7 +34,7 @@ func (f *feed) fetch(ctx context.Context, last synod.SeqNo) (read changes, wait 
 	if err != nil {
 		return changes{}, nil, err
 	}
-	m.add(f.caller, weightOf(read.states))
+	m.Add(f.caller, weightOf(read.states))
 	return read, nil, nil
 }
 

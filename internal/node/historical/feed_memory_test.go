@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"synod/app"
+	"synod/internal/node/historical/feedlimit"
 )
 
 func TestAFeedWaitsForMemoryBehindItsOwnCaller(t *testing.T) {
@@ -14,7 +15,7 @@ func TestAFeedWaitsForMemoryBehindItsOwnCaller(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	p.feedMemory = newFeedMemory(weightOf(got.states))
+	p.feedMemory = feedlimit.NewMemory(weightOf(got.states))
 	// read reports whether a new feed of the caller has got an event, and calls meanwhile while that is sent.
 	errTold := errors.New("told")
 	read := func(caller string, meanwhile func()) (bool, <-chan struct{}) {
@@ -39,8 +40,8 @@ func TestAFeedWaitsForMemoryBehindItsOwnCaller(t *testing.T) {
 			t.Errorf("behind a slow feed, its caller's next one reads: %t, and another's: %t", own, other)
 		}
 	})
-	if !told || p.feedMemory.held != 0 {
-		t.Fatalf("told: %t, with %d bytes held afterwards", told, p.feedMemory.held)
+	if !told || p.feedMemory.Held() != 0 {
+		t.Fatalf("told: %t, with %d bytes held afterwards", told, p.feedMemory.Held())
 	}
 	<-again
 }

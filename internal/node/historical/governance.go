@@ -22,10 +22,10 @@ func (h *History) Governance(ctx context.Context, after synod.SeqNo) (*nodewire.
 		return nil, fmt.Errorf("%w: the service is being recovered", app.ErrNotYet)
 	}
 	// Anybody may ask, so a page counts as a feed that is far behind.
-	if !h.feeds.enter("", true) {
+	if !h.feeds.Enter("", true) {
 		return nil, fmt.Errorf("%w: %w", app.ErrNotYet, app.ErrTooManyFeeds)
 	}
-	defer h.feeds.leave("", true)
+	defer h.feeds.Leave("", true)
 	page := &nodewire.GovernancePage{Transactions: []nodewire.GovernanceTransaction{}, Complete: true}
 	committed := h.cfg.Committed().SeqNo
 	if after > committed {

@@ -15,6 +15,7 @@ import (
 	"synod/app"
 	"synod/internal/base/ctxtime"
 	"synod/internal/crypto/merkle"
+	"synod/internal/node/historical/feedlimit"
 	"synod/internal/store/kv"
 	"synod/internal/store/ledger"
 	"synod/internal/store/secrets"
@@ -86,7 +87,7 @@ type Config struct {
 	Spare func() int64
 	// SignatureBytes bounds the verified signatures that are remembered. It is required too.
 	SignatureBytes int64
-	// FeedBytes bounds what feeds have read and not sent yet; 0 means no bound. See feedMemory.
+	// FeedBytes bounds what feeds have read and not sent yet; 0 means no bound. See feedlimit.Memory.
 	FeedBytes int64
 
 	Now    func() time.Time // time.Now if nil
@@ -105,8 +106,8 @@ type History struct {
 	queue         chan func(context.Context) // jobs for the workers
 	scan          chan struct{}              // signals that some followers have not caught up
 	stopped       chan struct{}              // closed when Run ends
-	feeds         feeds
-	feedMemory    *feedMemory
+	feeds         feedlimit.Counts
+	feedMemory    *feedlimit.Memory
 	service       atomic.Pointer[serviceRow] // the last one that was decoded
 	lastHorizon   atomic.Pointer[horizonRow] // the same
 	stretches     stretches
@@ -154,7 +155,7 @@ func New(cfg Config) *History {
 	return &History{
 		cfg: cfg, older: &olderSecrets{chain: secrets.NewChain()}, signatures: newSignatureCaches(cfg.SignatureBytes), roots: roots{reading: make(chan struct{}, 1)},
 		queue: make(chan func(context.Context), queueMax), scan: make(chan struct{}, 1), stopped: make(chan struct{}),
-		feedMemory:      newFeedMemory(cfg.FeedBytes),
+		feedMemory:      feedlimit.NewMemory(cfg.FeedBytes),
 		checkpointEvery: checkpointEvery, requests: map[uint64]*request{}, recent: list.New(), states: map[synod.SeqNo]*shared{},
 	}
 }
@@ -264,13 +265,11 @@ type Usage struct {
 
 // Usage returns the present usage.
 func (h *History) Usage() Usage {
-	h.feeds.mu.Lock()
-	feeds := h.feeds.all
-	h.feeds.mu.Unlock()
+	feeds, behind := h.feeds.Open()
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	return Usage{
-		Feeds: feeds.open, FeedsBehind: feeds.behind, Requests: len(h.requests), States: len(h.states), Bytes: h.held, Limit: h.limit(),
+		Feeds: feeds, FeedsBehind: behind, Requests: len(h.requests), States: len(h.states), Bytes: h.held, Limit: h.limit(),
 		Hits: h.counts.hits, Misses: h.counts.misses,
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"sync"
 
 	"synod"
+	"synod/internal/node/historical/feedlimit"
 	"synod/internal/store/ledger"
 	"synod/internal/store/tables"
 )
@@ -15,7 +16,7 @@ import (
 // kept up to the end of each file. So a reader skips entries only in a stretch whose genuine ones it has counted.
 
 // stretchesMax is the number of stretches that are remembered. Each feed that is far behind can need one.
-const stretchesMax = behindMax
+const stretchesMax = feedlimit.BehindMax
 
 // stretch has all kept transactions between two rows of tables.KeptCounts. It never changes.
 type stretch struct {
