@@ -63,7 +63,7 @@ func run(a *app.App, args []string, stdout io.Writer, machine tee.Machine) int {
 		cfg.Publish(opts.host)
 	}
 	if opts.fetch != "" {
-		cfg.Ledger.FetchMissingFiles = opts.fetch == "true"
+		cfg.Ledger.SetFetching(opts.fetch == "true")
 	}
 	if opts.contextVariable != "" {
 		cfg.Attestation.UseContextDirectory(opts.contextVariable)

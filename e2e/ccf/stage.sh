@@ -42,6 +42,8 @@ cp "$tree/tests/config.jinja" "$tree/python/utils/keygenerator.sh" "$tree/python
 chmod +x "$build"/*.sh
 # Some of CCF's tests need a response before the commit, or a read without a quorum.
 [ -n "${SYNOD_DEFAULT_TIMING-}" ] || sed -i '0,/^{$/s//{"early_responses": true,/' "$build/config.jinja"
+# Others expect that a node which joins from a snapshot lacks the earlier ledger files.
+[ -n "${SYNOD_DEFAULT_TIMING-}" ] || sed -i 's/"chunk_size":/"fetch_missing_files": false, &/' "$build/config.jinja"
 # Before 7.0, CCF's tests fetch snapshots without a credential, and open no interface for that. SnapshotRead would
 # also change the meaning of their ranges.
 if [ "$binaries" = "$repo/bin" ] && ! grep -qs enabled_operator_features "$tree/tests/infra/interfaces.py"; then

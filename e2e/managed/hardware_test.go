@@ -74,7 +74,7 @@ func runGuestOn(rootFile, name, file string) error {
 	if err != nil {
 		return err
 	}
-	cfg.Ledger.FetchMissingFiles = os.Getenv(config.FetchVariable) == "true" // as serve.Run does
+	cfg.Ledger.SetFetching(os.Getenv(config.FetchVariable) == "true") // as serve.Run does
 	n, err := node.Start(node.Options{Config: cfg, Logger: slog.New(logfmt.New(os.Stdout, logfmt.Options{})), Version: name, Machine: guest.Machine()})
 	if err != nil {
 		return err

@@ -28,7 +28,7 @@ func TestNodesServeLedgerChunks(t *testing.T) {
 	t.Parallel()
 	s := startNodes(t, 1, snapshotEvery(1_000_000), func(cfg object) {
 		set(cfg, "4KB", "ledger", "chunk_size")
-		delete(cfg["ledger"].(object), "fetch_missing_files") // as in CCF's configurations
+		set(cfg, false, "ledger", "fetch_missing_files") // as CCF's nodes
 		set(cfg, []string{"LedgerChunkRead"}, "network", "rpc_interfaces", "self", "enabled_operator_features")
 		set(cfg, []string{"SnapshotRead"}, "network", "rpc_interfaces", "main", "enabled_operator_features")
 	})

@@ -87,7 +87,7 @@ func TestCutPrunesEveryNodeAndNewNodesStillJoin(t *testing.T) {
 	if !strings.Contains(err.Error(), "the ledger is pruned up to") {
 		t.Errorf("a join without a snapshot: %v", err)
 	}
-	joined := s.join(func(cfg object) { set(cfg, true, "ledger", "fetch_missing_files") })
+	joined := s.join(func(cfg object) { delete(cfg["ledger"].(object), "fetch_missing_files") }) // the default fetches
 	s.trust(joined)
 	s.shows(joined, 1, "lives on")
 	s.shows(joined, 2, "the last to go")

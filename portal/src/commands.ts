@@ -45,8 +45,8 @@ export const setDeleteProtection = (n: Ref, on: boolean) =>
   command(`synod network update ${network(n)} --delete-protection=${quote(on)}`)
 export const deleteNetwork = (n: Ref) => command(`synod network delete ${network(n)} --yes`)
 export const recoverNetwork = (n: Ref) => command(`synod network recover ${network(n)} --yes`)
-export const replaceNode = (n: Ref, ordinal: number) =>
-  command(`synod network nodes replace ${quote(n.name)} ${quote(ordinal)} ${group(n)}`)
+export const replaceNode = (n: Ref, ordinal: number, force = false) =>
+  command(`synod network nodes replace ${quote(n.name)} ${quote(ordinal)} ${group(n)}${force ? ' --force' : ''}`)
 export const invite = (n: Ref, organisation: string, role: string) =>
   command(`synod network invite ${quote(n.name)} ${quote(organisation)} --role ${quote(role)} ${group(n)}`)
 export const join = (link: string) => command(`synod network join ${quote(link)} --as member0 --server-ca ca.pem`)

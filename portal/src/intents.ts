@@ -109,12 +109,13 @@ export function remove(n: NetworkRef): Intent {
   return { title: 'Delete network', cli: commands.deleteNetwork(n), method: 'DELETE', path: at(n) }
 }
 
-export function replaceNode(n: NetworkRef, ordinal: number): Intent {
+export function replaceNode(n: NetworkRef, ordinal: number, force = false): Intent {
   return {
     title: 'Replace node',
-    cli: commands.replaceNode(n, ordinal),
+    cli: commands.replaceNode(n, ordinal, force),
     method: 'POST',
     path: `${at(n)}/nodes/${ordinal}/replace`,
+    body: force ? { force } : undefined,
   }
 }
 

@@ -60,6 +60,7 @@ signed; see synod proposal submit.`,
 	off := propose.NewOffline(c)
 	propose.AddReasonFlags(c)
 	checkFreeze := newFreezeCheck(env, c)
+	propose.AddHistoryFlags(c)
 	c.RunE = func(cmd *cobra.Command, a []string) error {
 		body, err := proposalFrom(env, cmd, a, *action, *arg)
 		if err != nil {

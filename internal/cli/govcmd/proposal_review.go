@@ -77,8 +77,8 @@ type review struct {
 
 	described propdiff.Described
 
-	historyWarning string   // also among the Warnings
-	retention      []string // the same
+	removal   history.Removal // its warning is also among the Warnings
+	retention []string        // the same
 }
 
 func readReview(ctx context.Context, env *command.Env, cl *client.Client, id string) (*review, error) {
@@ -100,12 +100,12 @@ func readReview(ctx context.Context, env *command.Env, cl *client.Client, id str
 	r.Title = r.described.TitleAt(ctx, read, body, r.names)
 	r.Warnings = propdiff.HostWarningsAt(ctx, read, body)
 	if r.State == client.ProposalOpen {
-		r.historyWarning = history.RemovalWarning(ctx, cl, body)
+		r.removal = history.CheckRemoval(ctx, cl, body)
 		r.retention = propdiff.RetentionWarnings(ctx, cl, body)
 	}
 	r.Warnings = append(r.Warnings, r.retention...)
-	if r.historyWarning != "" {
-		r.Warnings = append(r.Warnings, r.historyWarning)
+	if r.removal.Warning != "" {
+		r.Warnings = append(r.Warnings, r.removal.Warning)
 	}
 	r.ProposerName = r.names[string(prop.Proposer)]
 	r.Reason, err = reason.Read(body)

@@ -28,6 +28,7 @@ ASN.1 DER, as openssl and HSMs make it, or r followed by s.`,
 	p, n := command.NewPrinter(env, c), command.NewConn(env, c)
 	file := c.Flags().String("signature-in", "", "file with the signature")
 	checkFreeze := newFreezeCheck(env, c)
+	propose.AddHistoryFlags(c)
 	c.RunE = func(cmd *cobra.Command, a []string) error {
 		if *file == "" {
 			return command.Usagef(cmd, "pass the file with the signature with --signature-in")

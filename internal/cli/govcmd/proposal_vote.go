@@ -42,7 +42,7 @@ A plain vote for a change of members also signs the new members, for trust files
 	as := c.Flags().StringArray("as", nil, propose.AsHelp+"; may be repeated to cast several votes")
 	against := c.Flags().Bool("against", false, "vote against it")
 	file := c.Flags().String("ballot", "", "file with the ballot's module")
-	command.AddYes(c)
+	propose.AddHistoryFlags(c)
 	propose.AddCommentFlag(c)
 	off := propose.NewOffline(c)
 	c.RunE = func(cmd *cobra.Command, a []string) error {
@@ -123,10 +123,10 @@ func confirmVote(ctx context.Context, env *command.Env, cmd *cobra.Command, cl *
 		if err != nil {
 			command.Warn(env, "cannot show the proposal: %v", err)
 		}
-		if env.Interactive() { // with --yes
-			return nil
+		if env.Interactive() && r != nil { // with --yes
+			return propose.CheckHistory(cmd, r.removal, ballot)
 		}
-		return propose.ConfirmBallot(ctx, cmd, cl, id, ballot) // a script has inherited the terminal
+		return propose.ConfirmBallot(ctx, cmd, cl, id, ballot) // nothing was shown, or a script has inherited the terminal
 	}
 	if err != nil {
 		return err
@@ -144,7 +144,11 @@ func confirmVote(ctx context.Context, env *command.Env, cmd *cobra.Command, cl *
 	cmd.PrintErr("\n", notecmd.SourceLines(r.Notes, r.body), r.Elsewhere.Lines())
 	propose.ShowCheckCodes(ctx, env, env.Stderr, r.read, r.body)
 	propose.ShowServiceCode(env, cl, r.body)
-	printField(env.Stderr, "warning", r.historyWarning)
+	printField(env.Stderr, "warning", r.removal.Warning)
+	err = propose.CheckHistory(cmd, r.removal, ballot)
+	if err != nil {
+		return err
+	}
 	cmd.PrintErrf("votes %s\nA vote is final: it cannot be changed or taken back.\n", r.Tally)
 	return command.Confirm(env, cmd, fmt.Sprintf("Vote %s %q as %s?", cmp.Or(side, "with your ballot on"), r.Title, strings.Join(voters, ", ")))
 }

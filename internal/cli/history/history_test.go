@@ -59,9 +59,18 @@ func TestVotersAreWarnedOnlyIfEntriesMayLeave(t *testing.T) {
 		"a staying node is silent":    {having("old", 1), having("new", 50, 0), "is known to have the ledger's entries before 50. This machine could not learn which entries are on node new1."},
 		"only a pending node follows": {having("old", 1), nil, "no trusted node that stays has the ledger's earlier entries"},
 	} {
-		got := warningOf(c.leaving, c.staying)
+		got := removalOf(c.leaving, c.staying).Warning
 		if (got == "") != (c.want == "") || !strings.Contains(got, c.want) {
 			t.Errorf("%s: got %q, want %q", name, got, c.want)
+		}
+	}
+}
+
+func TestOnlyARespondingNodeHoldsUpItsRemoval(t *testing.T) {
+	for first, want := range map[synod.SeqNo]bool{0: false, 1: true, 50: false} {
+		got := removalOf(having("old", first), having("new", 50)).Avoidable
+		if got != want {
+			t.Errorf("a node that reports entry %d: got %t, want %t", first, got, want)
 		}
 	}
 }

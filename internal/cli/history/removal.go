@@ -12,17 +12,27 @@ import (
 	"synod/internal/store/tables"
 )
 
-// RemovalWarning says if a proposal may take away the last node with a part of the ledger, and what to do first.
-// Otherwise it returns "". It sends no request for a proposal that concerns no node or seat.
-func RemovalWarning(ctx context.Context, cl *client.Client, body []byte) string {
-	text, err := checkRemoval(ctx, cl, body)
-	if err != nil {
-		text = "Cannot tell whether a node that stays has the whole ledger, so keep the files of each node that leaves: " + err.Error()
-	}
-	return printable.OneLine(text)
+// Removal says whether a proposal may take away the last node with a part of the ledger.
+type Removal struct {
+	// Warning says what may be lost, and what to do first. It is "" if nothing is.
+	Warning string
+	// Avoidable says that a leaving node responds, and has entries that no other is known to have. A node that does not
+	// respond may be dead, and then waiting saves nothing.
+	Avoidable bool
 }
 
-func checkRemoval(ctx context.Context, cl *client.Client, body []byte) (string, error) {
+// CheckRemoval asks the nodes. It sends no request for a proposal that concerns no node or seat.
+func CheckRemoval(ctx context.Context, cl *client.Client, body []byte) Removal {
+	r, err := checkRemoval(ctx, cl, body)
+	if err != nil {
+		r.Warning = "Cannot tell whether a node that stays has the whole ledger, so keep the files of each node that leaves: " + err.Error()
+		r.Avoidable = true // another attempt can tell
+	}
+	r.Warning = printable.OneLine(r.Warning)
+	return r
+}
+
+func checkRemoval(ctx context.Context, cl *client.Client, body []byte) (Removal, error) {
 	actions, _ := tables.ProposedActions(body) // an unreadable proposal has none
 	var seated []seats.Seat
 	var err error
@@ -30,24 +40,24 @@ func checkRemoval(ctx context.Context, cl *client.Client, body []byte) (string, 
 		seated, err = seats.List(ctx, cl)
 	}
 	if err != nil {
-		return "", err
+		return Removal{}, err
 	}
 	removed := removedBy(actions, seated)
 	if len(removed) == 0 {
-		return "", nil
+		return Removal{}, nil
 	}
 	all, err := list(ctx, cl)
 	if err != nil {
-		return "", err
+		return Removal{}, err
 	}
 	trusted := all.where(node.isTrusted)
 	leaves := func(n node) bool { return removed[n.NodeID] }
 	stays := func(n node) bool { return !removed[n.NodeID] }
 	if !slices.ContainsFunc(trusted, leaves) || trusted.where(stays).first() == 1 {
-		return "", nil
+		return Removal{}, nil
 	}
 	trusted.ask(ctx, cl)
-	return warningOf(trusted.where(leaves), trusted.where(stays)), nil
+	return removalOf(trusted.where(leaves), trusted.where(stays)), nil
 }
 
 func changesSeat(a tables.ProposedAction) bool {
@@ -81,13 +91,13 @@ func removedBy(actions []tables.ProposedAction, seated []seats.Seat) map[string]
 	return removed
 }
 
-// warningOf compares the nodes with each other, and not with entry 1: history that all of them have archived
+// removalOf compares the nodes with each other, and not with entry 1: history that all of them have archived
 // is not lost by this proposal.
-func warningOf(leaving, staying nodes) string {
+func removalOf(leaving, staying nodes) Removal {
 	kept := staying.first()
 	needed := leaving.where(func(n node) bool { return kept == 0 || n.first < kept })
 	if kept == 1 || len(needed) == 0 {
-		return ""
+		return Removal{}
 	}
 	entries := "the ledger's earlier entries"
 	if kept != 0 {
@@ -98,7 +108,8 @@ func warningOf(leaving, staying nodes) string {
 	if slices.ContainsFunc(staying, node.isUnknown) {
 		has = "is known to have"
 	}
-	return fmt.Sprintf("This removes or replaces %s, and no trusted node that stays %s %s.%s Unless you have an archive, that history is lost with the removed files. "+
-		"First wait until another node has \"ledger_first_seqno\":%d in /node/state: a node fetches the files if it was started with ledger.fetch_missing_files. Or %s.",
+	warning := fmt.Sprintf("This removes or replaces %s, and no trusted node that stays %s %s.%s Unless you have an archive, that history is lost with the removed files. "+
+		"First wait until another node has \"ledger_first_seqno\":%d in /node/state. Or %s.",
 		named(needed.ids()), has, entries, unknownText(unknown.ids()), max(needed.first(), 1), copyAdvice)
+	return Removal{Warning: warning, Avoidable: needed.first() != 0}
 }

@@ -13,6 +13,7 @@ import (
 
 	"synod/internal/base/hint"
 	"synod/internal/cli/command"
+	"synod/internal/managed/api"
 	"synod/internal/managed/armclient"
 	"synod/internal/managed/model"
 )
@@ -64,6 +65,7 @@ number or its ID in the list. Failed nodes are replaced automatically.`,
 	p := command.NewPrinter(env, c)
 	n, name := newNetworkControl(env, c)
 	noWait := c.Flags().Bool("no-wait", false, "do not wait for the end of the operation")
+	force := c.Flags().Bool("force", false, "retire the node even if the others cannot fetch ledger entries that only it has")
 	c.RunE = func(cmd *cobra.Command, argv []string) error {
 		path, err := name.path(cmd, argv[:1])
 		if err != nil {
@@ -81,7 +83,9 @@ number or its ID in the list. Failed nodes are replaced automatically.`,
 		if err != nil {
 			return err
 		}
-		if _, err := n.operate(ctx, cl, armclient.Call{Method: http.MethodPost, Path: path + "/nodes/" + argv[1] + "/replace"}, *noWait, nil); err != nil {
+		call := armclient.Call{Method: http.MethodPost, Path: path + "/nodes/" + argv[1] + "/replace", In: api.ReplaceRequest{Force: *force}}
+		_, err = n.operate(ctx, cl, call, *noWait, nil)
+		if err != nil {
 			return err
 		}
 		verb := "replaced"

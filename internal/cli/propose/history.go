@@ -3,38 +3,54 @@ package propose
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"net/http"
 
 	"github.com/spf13/cobra"
 
 	"synod"
 	"synod/client"
+	"synod/internal/base/hint"
 	"synod/internal/cli/command"
 	"synod/internal/cli/history"
 )
 
-// WarnOfHistory says if a proposal may remove the last node with a part of the ledger, and reports whether it did.
-func WarnOfHistory(ctx context.Context, env *command.Env, cl *client.Client, body []byte) (warned bool) {
-	warning := history.RemovalWarning(ctx, cl, body)
-	if warning != "" {
-		command.Warn(env, "%s", warning)
-	}
-	return warning != ""
+// loseHistoryFlag is not --yes, which scripts pass to every command.
+const loseHistoryFlag = "lose-history"
+
+// AddHistoryFlags adds the flags that ConfirmHistory and CheckHistory read.
+func AddHistoryFlags(c *cobra.Command) {
+	command.AddYes(c)
+	c.Flags().Bool(loseHistoryFlag, false, "retire a node even if no other node has some of its ledger entries")
 }
 
-// ConfirmHistory is WarnOfHistory for a command that asks no other question. It also asks before a retention.
-// The command needs the flag --yes.
+// WarnOfHistory says if a proposal may remove the last node with a part of the ledger.
+func WarnOfHistory(ctx context.Context, env *command.Env, cl *client.Client, body []byte) history.Removal {
+	removal := history.CheckRemoval(ctx, cl, body)
+	if removal.Warning != "" {
+		command.Warn(env, "%s", removal.Warning)
+	}
+	return removal
+}
+
+// CheckHistory refuses a ballot or a proposal that loses history needlessly, unless the user has chosen that. The caller
+// has shown the warning. ballot is "" for a proposal.
+func CheckHistory(cmd *cobra.Command, removal history.Removal, ballot string) error {
+	isChosen, _ := cmd.Flags().GetBool(loseHistoryFlag)
+	if !removal.Avoidable || isChosen || isAgainst(ballot) {
+		return nil
+	}
+	return hint.Add(errors.New("nothing was done, because a part of the ledger could be lost"),
+		"wait until another node has fetched it. If you have an archive, or no longer trust the node, pass --"+loseHistoryFlag)
+}
+
+// ConfirmHistory is WarnOfHistory and CheckHistory for a command that asks no other question. It also asks before a retention.
 func ConfirmHistory(ctx context.Context, cmd *cobra.Command, cl *client.Client, body []byte) error {
 	err := confirmRetention(ctx, cmd, cl, body)
 	if err != nil {
 		return err
 	}
-	env := command.ConnOf(cmd).Env()
-	warned := WarnOfHistory(ctx, env, cl, body)
-	if !warned {
-		return nil
-	}
-	return command.ConfirmWarning(env, cmd, "Go on, although that history may be lost?")
+	return CheckHistory(cmd, WarnOfHistory(ctx, command.ConnOf(cmd).Env(), cl, body), "")
 }
 
 // ConfirmHistory checks a proposal or a ballot that was signed elsewhere, before it is sent.

@@ -60,7 +60,7 @@ func newChange(env *command.Env, spec propose.Spec, done string, plan func(conte
 		return actions, nil
 	}
 	c := propose.NewCommand(env, spec)
-	command.AddYes(c)
+	propose.AddHistoryFlags(c)
 	return c
 }
 

@@ -76,7 +76,7 @@ func mergeSeat(document []byte, values object, o Options) (*Node, error) {
 	}
 	delete(values, "command")
 	s.OwnAddress, err = ownAddress(c)
-	if err == nil && !c.Ledger.FetchMissingFiles {
+	if err == nil && !c.Ledger.WantsAllFiles { // an image of 0.6.0 does not fetch by default
 		err = errors.New("a seat needs a launch document with ledger.fetch_missing_files, or it could never delete its earlier nodes' files")
 	}
 	if err != nil {

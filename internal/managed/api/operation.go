@@ -51,6 +51,12 @@ type BackupRequest struct {
 	Region *string `json:"restoreRegion,omitempty"`
 }
 
+// ReplaceRequest is the body of a node's action replace.
+type ReplaceRequest struct {
+	// Force retires a responding node even if the other nodes cannot fetch ledger entries that only it has.
+	Force bool `json:"force,omitempty"`
+}
+
 // RestoreRequest is the body of the actions restore and rehearse.
 type RestoreRequest struct {
 	URI    *string `json:"uri,omitempty"`

@@ -39,6 +39,7 @@ const (
 	CodeMissingRegistration   = "MissingSubscriptionRegistration"
 	CodeNotFound              = "ResourceNotFound"
 	CodeNoSuchPath            = "NotFound"
+	CodeOnlyCopy              = "NodeHasOnlyCopy"
 	CodeOperationNotFound     = "OperationNotFound"
 	CodeOtherSite             = "RequestFromOtherSite"
 	CodeQuorumLost            = "QuorumLost"

@@ -135,11 +135,22 @@ func (s *Server) replaceNode(c *call, n model.Network) error {
 			"The network %q has lost its majority (%s). Nodes can be replaced only with a majority. If the lost nodes cannot return, recover the network: synod network recover %s.",
 			n.ID.Name, lost.Message, n.ID.Name)
 	}
+	var in api.ReplaceRequest
+	err := c.decode(&in)
+	if err != nil {
+		return err
+	}
 	ordinal, err := strconv.Atoi(c.params["ordinal"])
 	for _, node := range n.Status.Nodes {
-		if err == nil && node.Ordinal == ordinal && node.Role != model.RoleRetired {
-			return s.startAction(c, n, model.KindReplace, model.ReplaceInput{Ordinal: ordinal})
+		if err != nil || node.Ordinal != ordinal || node.Role == model.RoleRetired {
+			continue
 		}
+		if !in.Force && n.HasOnlyCopy(node) {
+			return errorf(http.StatusConflict, CodeOnlyCopy, "force",
+				"Node %d has the only copy of some ledger entries, and the other nodes have failed to fetch them. Mend the cause in their logs first. "+
+					"To retire the node anyway, set force (synod network nodes replace --force). Its files are kept.", ordinal)
+		}
+		return s.startAction(c, n, model.KindReplace, model.ReplaceInput{Ordinal: ordinal})
 	}
 	return errorf(http.StatusNotFound, CodeNotFound, "ordinal", "The network %q has no running node %.20q.", n.ID.Name, c.params["ordinal"])
 }

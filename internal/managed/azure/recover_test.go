@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"synod/internal/lab/testkit"
 	"synod/internal/managed/model"
 )
 
@@ -64,5 +65,34 @@ func TestRecoverAndReplace(t *testing.T) {
 	s.finish(t)
 	if a := s.want(t, 409, "POST", base+"/bank/recover"+ownQuery, ""); a.code(t) != model.CodeOperationNotAllowed || !strings.Contains(a.body, "when you resume it") {
 		t.Errorf("got %v, want code %v and %q in it", a.body, model.CodeOperationNotAllowed, "when you resume it")
+	}
+}
+
+func TestNodeWithTheOnlyCopyIsReplacedOnlyByForce(t *testing.T) {
+	for name, c := range map[string]struct {
+		health, reason, body string
+		otherFrom            uint64
+		want                 int
+	}{
+		"the only copy":        {model.HealthOk, model.ReasonNotFetching, "", 50, 409},
+		"with force":           {model.HealthOk, model.ReasonNotFetching, `{"force":true}`, 50, 202},
+		"a dead node":          {model.HealthUnknown, model.ReasonNotFetching, "", 50, 202},
+		"others are fetching":  {model.HealthOk, model.ReasonFetching, "", 50, 202},
+		"another has the same": {model.HealthOk, model.ReasonNotFetching, "", 1, 202},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := newService(t)
+			s.makeGroup(t)
+			s.want(t, 201, "PUT", base+"/bank"+azure, createBody(""))
+			s.finish(t)
+			n := testkit.Must(s.Store.NetworkNamed(t.Context(), "bank"))
+			n.Status.Conditions = []model.Condition{{Type: model.ConditionLedgerWhole, Status: "False", Reason: c.reason}}
+			n.Status.Nodes = []model.NodeStatus{
+				{Ordinal: 0, Role: model.RoleBackup, Health: c.health, LedgerFrom: 1},
+				{Ordinal: 1, Role: model.RolePrimary, Health: model.HealthOk, LedgerFrom: c.otherFrom},
+			}
+			testkit.NoError(t, s.Store.PutStatus(t.Context(), n.ID, n.Status))
+			s.want(t, c.want, "POST", base+"/bank/nodes/0/replace"+ownQuery, c.body)
+		})
 	}
 }

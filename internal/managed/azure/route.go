@@ -80,7 +80,7 @@ var routes = parseRoutes([]route{
 	{"POST", networkPath + "/upgrade", versionOwn, model.Operate, model.NetworkType + "/upgrade/action", networkAction((*Server).upgrade).reads(api.OwnRequest{}), nil},
 	{"POST", networkPath + "/renew", versionOwn, model.Operate, model.NetworkType + "/renew/action", networkAction((*Server).renew), nil},
 	{"POST", networkPath + "/recover", versionOwn, model.Operate, model.NetworkType + "/recover/action", actionOn((*Server).recoverableNetwork, (*Server).recover), nil},
-	{"POST", networkPath + "/nodes/{ordinal}/replace", versionOwn, model.Operate, model.NetworkType + "/nodes/replace/action", networkAction((*Server).replaceNode), nil},
+	{"POST", networkPath + "/nodes/{ordinal}/replace", versionOwn, model.Operate, model.NetworkType + "/nodes/replace/action", networkAction((*Server).replaceNode).reads(api.ReplaceRequest{}), nil},
 	{"GET", networkPath + "/operations", versionOwn, model.Read, model.NetworkType + "/operations/read", ofNetwork((*Server).listOperations), nil},
 	{"GET", networkPath + "/incidents", versionOwn, model.Read, model.NetworkType + "/incidents/read", ofNetwork((*Server).listIncidents), nil},
 	{"GET", networkPath + "/logs", versionOwn, model.Read, model.NetworkType + "/logs/read", ofNetwork((*Server).listLogs), nil},

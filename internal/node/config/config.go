@@ -202,10 +202,18 @@ type Ledger struct {
 	// Hint: proposals count too, so leave room for your application's bundle.
 	TransactionSizeMax int64
 	// If this node begins after a snapshot, fetch the earlier ledger files from other nodes, in the
-	// background. The variable `SYNOD_FETCH_MISSING_FILES` wins over this key. Hint: use true, unless
-	// you keep old files in an archive. Danger: with false on all new nodes, the history ends when the
-	// last old node is gone. Not in CCF.
+	// background. The variable `SYNOD_FETCH_MISSING_FILES` wins over this key. An explicit true also
+	// makes the node report old files that are moved away. Danger: with false on all new nodes, the history
+	// ends when the last old node is gone. Not in CCF.
 	FetchMissingFiles bool
+	// WantsAllFiles says that FetchMissingFiles was set to true. With the default, operators may archive files, as in CCF.
+	WantsAllFiles bool
+}
+
+// SetFetching sets fetch_missing_files as the file does.
+func (l *Ledger) SetFetching(fetches bool) {
+	l.FetchMissingFiles = fetches
+	l.WantsAllFiles = fetches
 }
 
 // FetchVariable is the environment variable that replaces ledger.fetch_missing_files. It is for

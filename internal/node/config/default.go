@@ -130,7 +130,7 @@ func Default() *Config {
 			InitialValidityDays: DefaultInitialValidityDays,
 		},
 		Attestation: Attestation{EndorsementsCache: DefaultEndorsementsCache},
-		Ledger:      Ledger{Directory: DefaultLedgerDirectory, ChunkSize: DefaultLedgerChunkSize, TransactionSizeMax: TransactionSizeMax},
+		Ledger:      Ledger{Directory: DefaultLedgerDirectory, ChunkSize: DefaultLedgerChunkSize, TransactionSizeMax: TransactionSizeMax, FetchMissingFiles: true},
 		Snapshots: Snapshots{
 			Directory: DefaultSnapshotsDirectory, TxCount: DefaultSnapshotsTxCount, TxCountMin: DefaultSnapshotsTxCountMin,
 			BackupFetch: BackupFetch{Tries: DefaultFetchSnapshotTries, Wait: DefaultFetchSnapshotWait, SizeMax: DefaultBackupFetchSizeMax},

@@ -169,6 +169,7 @@ func readStorage(f *fields, c *Config) {
 		v.size("chunk_size", &c.Ledger.ChunkSize)
 		v.size("max_transaction_size", &c.Ledger.TransactionSizeMax)
 		v.boolean("fetch_missing_files", &c.Ledger.FetchMissingFiles)
+		c.Ledger.WantsAllFiles = c.Ledger.FetchMissingFiles && v.has("fetch_missing_files")
 		v.close()
 	}
 	if v, ok := f.object("snapshots", optional); ok {

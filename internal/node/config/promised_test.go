@@ -78,6 +78,7 @@ func TestPromisedDefaultsStayUnchanged(t *testing.T) {
 	}
 	// These two defaults are now the most that a node derives from its memory; see package memory.
 	said.ClientMemoryLimit, said.HistoricalCacheSoftLimit = 0, 0
+	said.Ledger.WantsAllFiles = false // it only says that the file has the key
 	if d := cmp.Diff(said, smallest, asWritten, cmpopts.EquateEmpty()); d != "" {
 		t.Errorf("a default changed (- promised, + now). %s\n%s", toKeep, d)
 	}

@@ -28,7 +28,6 @@ import (
 // Backfill fetches the ledger files from before the snapshot with which this node began, so that
 // every node has the whole history, also after all first nodes were replaced. It begins when the
 // node votes, and works in the background. Each file is verified before it gets its final name.
-// The configuration has to ask for it: with one of CCF, a node behaves like CCF's.
 //
 // The newest missing file comes first. The snapshot proves the Merkle root over all entries up to
 // it, and each verified file proves the root before it. So each file is read once, without keys

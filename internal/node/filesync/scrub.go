@@ -157,7 +157,7 @@ func (s *Scrubber) continuePass(ctx context.Context) {
 			return
 		}
 		// As with CCF, operators may archive old files, unless the node is meant to have them all.
-		file, ok := s.verify(ctx, p.next, s.Config.Ledger.FetchMissingFiles)
+		file, ok := s.verify(ctx, p.next, s.Config.Ledger.WantsAllFiles)
 		if !ok {
 			return
 		}

@@ -202,7 +202,7 @@ func wholeLedger(o Observed, steps []Step) model.Condition {
 	}
 	c.Status, c.Reason = "False", model.ReasonFetching
 	if !fetching {
-		c.Reason = "Missing"
+		c.Reason = model.ReasonNotFetching
 	}
 	for _, s := range steps {
 		if s.Kind == StepWait && s.Reason == ReasonHistory && s.Background {

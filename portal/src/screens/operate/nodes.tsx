@@ -7,6 +7,7 @@ import {
   EmptyState,
   Facts,
   Identifier,
+  Notice,
   Panel,
   ReadState,
   Table,
@@ -30,6 +31,43 @@ export function whyNotReplaceable(n: api.Network, s: api.NodeStatus): string {
   if (s.health === 'Ok' && s.role !== 'Reader' && up - 1 < quorum && voters.length > 1)
     return `Only ${up} of ${voters.length} nodes respond, and ${quorum} are needed. Wait until the others respond.`
   return ''
+}
+
+// hasOnlyCopy has the rule of the server, in internal/managed/model/only_copy.go.
+export function hasOnlyCopy(n: api.Network, s: api.NodeStatus): boolean {
+  const from = s.ledgerFrom ?? 0
+  const others = (n.status.nodes ?? []).filter(x => x.ordinal !== s.ordinal)
+  const staying = others.filter(x => x.health === 'Ok' && x.role !== 'Retired')
+  const stuck = !!n.status.conditions?.some(c => c.type === 'LedgerWhole' && c.reason === 'Missing')
+  const isShared = staying.some(x => !!x.ledgerFrom && x.ledgerFrom <= from)
+  return stuck && s.health === 'Ok' && from > 0 && others.length > 0 && !isShared
+}
+
+function Replace({ n, s }: { n: api.Network; s: api.NodeStatus }) {
+  const onlyCopy = hasOnlyCopy(n, s)
+  return (
+    <Act
+      intent={replaceNode(n, s.ordinal, onlyCopy)}
+      why={whyNotReplaceable(n, s) || undefined}
+      type={onlyCopy ? `node ${s.ordinal}` : undefined}
+      confirm={
+        <>
+          <p>
+            A new node joins and copies the ledger. Then node {s.ordinal} retires. Its files are deleted once the other
+            nodes have all its entries. {s.role === 'Primary' && 'It is the primary, so another node becomes primary.'}
+          </p>
+          {onlyCopy && (
+            <Notice tone="attention">
+              This node has the only copy of some entries, and the other nodes have failed to fetch them. Once it has
+              retired, nobody can read these entries until another node has them. Look at the nodes’ logs first.
+            </Notice>
+          )}
+        </>
+      }
+    >
+      Replace
+    </Act>
+  )
 }
 
 const roles: Record<string, string> = {
@@ -130,20 +168,7 @@ export function Nodes({ n }: PageProps) {
               kind: 'actions',
               name: 'Actions',
               width: 110,
-              cell: s => (
-                <Act
-                  intent={replaceNode(n, s.ordinal)}
-                  why={whyNotReplaceable(n, s) || undefined}
-                  confirm={
-                    <p>
-                      A new node joins and copies the ledger. Then node {s.ordinal} retires, and its directory is
-                      deleted. {s.role === 'Primary' && 'It is the primary, so another node becomes primary.'}
-                    </p>
-                  }
-                >
-                  Replace
-                </Act>
-              ),
+              cell: s => <Replace n={n} s={s} />,
             },
           ]}
         />
