@@ -38,8 +38,8 @@ var directWriters = map[string][]string{
 		"node/tee/tsm.go Mkdir OpenFile",
 	},
 	"writes a lock or a file that has no use after the end of the process": {
+		"cli/entrycmd/import_inputs.go CreateTemp",
 		"crypto/attest/virtual.go OpenFile",
-		"ledgerapp/entries/csv_former.go CreateTemp",
 		"managed/backup/nodes.go CreateTemp",
 		"managed/browse/run.go CreateTemp",
 		"managed/server/server.go OpenFile",

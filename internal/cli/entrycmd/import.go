@@ -6,6 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"synod/internal/base/hint"
 	"synod/internal/cli/command"
 	"synod/internal/ledgerapp/entries"
 	"synod/internal/ledgerapp/wire"
@@ -28,14 +29,19 @@ All lines are checked first. The entries keep their order, and are committed whe
 command succeeds.
 
 Run the command again to resume, or after a file has grown or was rotated. The ledger
-knows a file by its first entry, or by --source, and counts its entries. With --format
-jsonl, text or csv, a half-written last line waits for the next run, and a file can be
-empty. Without --format, and with --format raw, both are errors.
+knows a file by its first entry, or by --source, and counts its entries. A file is complete,
+unless --follow, --source or --overlap keep says that it grows. Then a half-written last
+line waits for the next run. Without --format, and with --format raw, such a line is an
+error, and so is an empty file.
+
+If a file of CSV can be read in more than one way, nothing is stored, and the error names
+the option that decides. On a terminal, its first import shows the first entries, and asks.
 
 For a log, pass --overlap keep, and name all its files, the oldest first. The ledger then
 knows a file by its place in the log, so equal lines of two files or users are both stored.`,
 		Example: `  synod entry import entries.jsonl
   synod entry import events.jsonl --format raw --collection events
+  synod entry import payments.csv --format csv --columns date,who,amount --collection payments
   synod entry import app.log.2.gz app.log.1 app.log --format text --collection app --overlap keep
   tail -F app.log | synod entry import - --follow --format text --collection app`,
 		Args: command.Args(cobra.MinimumNArgs(1)),
@@ -48,6 +54,9 @@ knows a file by its place in the log, so equal lines of two files or users are b
 	c.RunE = func(cmd *cobra.Command, names []string) error {
 		if err := o.check(cmd, names); err != nil {
 			return err
+		}
+		if env.OnTerminal() && !slices.Contains(names, "-") {
+			o.Preview = func(name string, contents []string) error { return preview(env, cmd, name, contents) }
 		}
 		ctx := cmd.Context()
 		l, err := n.connect(cmd)
@@ -89,6 +98,17 @@ knows a file by its place in the log, so equal lines of two files or users are b
 	return c
 }
 
+// preview shows the first entries of a table. Only a person can notice a wrong header that gives no sign.
+func preview(env *command.Env, cmd *cobra.Command, name string, contents []string) error {
+	text := "The first entries of " + oneLine(name, 1000) + " will be:"
+	for _, entry := range contents {
+		text += "\n  " + oneLine(entry, 500)
+	}
+	_, _ = fmt.Fprintln(env.Stderr, text)
+	err := command.Confirm(env, cmd, "Entries cannot be changed or deleted. Import the file?")
+	return hint.Add(err, "if the names or the cells are wrong, pass --header-line, --columns or --separator")
+}
+
 func newImportFlags(c *cobra.Command) *importFlags {
 	o := &importFlags{}
 	f := c.Flags()
@@ -97,17 +117,23 @@ func newImportFlags(c *cobra.Command) *importFlags {
 	f.StringSliceVar(&o.Defaults.Tags, "tag", nil, "add this tag to each entry; may be repeated")
 	f.StringVar(&o.Source, "source", "", "name by which the ledger knows the file, instead of its first entry")
 	f.BoolVar(&o.follow, "follow", false, "commit the lines of a pipe as they come")
-	f.BoolVar(&o.Finished, "finished", false, "nothing will be added to the files: take a last line that has no line end")
+	f.BoolVar(&o.Finished, "finished", false, "with --follow, --source or --overlap keep: nothing will be added, so take a last line that has no line end")
 	f.StringVar(&o.Encoding, "encoding", "", "code page of the lines that are not UTF-8, such as windows-1252")
-	f.IntVar(&o.HeaderLine, "header-line", 0, "`number` of the line with the header of CSV; the lines above it are left out")
+	f.IntVar(&o.Table.HeaderLine, "header-line", 0, "`number` of the line with the header of CSV; the lines above it are left out")
+	f.StringVar(&o.Table.Separator, "separator", "", "`character` between the cells of CSV, or tab")
+	f.StringSliceVar(&o.Table.Columns, "columns", nil, "`names` of the columns of CSV that has no header. With --header-line, they replace that line")
 	f.StringVar(&o.rejects, "rejects", "", "write bad lines to this file, and import the others")
 	f.StringVar((*string)(&o.Overlap), "overlap", "", "for lines that the ledger has from another file: keep (for logs), refuse, skip (the default with --follow) or append. Without it, only a clear overlap is refused")
 	f.BoolVar(&o.Packed, "packed", false, "store many lines in one entry: faster and smaller, but a receipt shows the whole pack")
 	f.IntVar(&o.Lookback, "lookback", entries.LookbackDefault, "look for an overlap in this many of the collection's newest entries")
+	command.AddYes(c)
 	return o
 }
 
 func (o *importFlags) check(cmd *cobra.Command, names []string) error {
+	if o.Table.Separator == "tab" || o.Table.Separator == `\t` {
+		o.Table.Separator = "\t"
+	}
 	o.LookbackChosen = cmd.Flags().Changed("lookback")
 	if err := o.Check(len(names)); err != nil {
 		return command.Usagef(cmd, "%w", err)

@@ -111,9 +111,24 @@ func (in *inputs) files(ctx context.Context, names []string) ([]entries.ImportFi
 	return files, nil
 }
 
+// newSpool creates a temporary file. remove closes and deletes it.
+func newSpool() (f *os.File, remove func(), err error) {
+	f, err = os.CreateTemp("", "synod-import-")
+	if err != nil {
+		return nil, nil, err
+	}
+	refused := os.Remove(f.Name()) // at once, so that a kill leaves nothing; Windows refuses
+	return f, func() {
+		_ = f.Close() // all that was needed has been read
+		if refused != nil {
+			_ = os.Remove(f.Name()) // nothing more can be done
+		}
+	}, nil
+}
+
 // spool copies a pipe to a temporary file, which can be read again.
 func (in *inputs) spool(ctx context.Context, name string, pipe io.Reader) (*io.SectionReader, error) {
-	f, remove, err := entries.NewSpool()
+	f, remove, err := newSpool()
 	if err != nil {
 		return nil, err
 	}

@@ -21,7 +21,7 @@ type ImportOptions struct {
 	Format   Format
 	Defaults wire.Entry // the collection of lines that name none, and tags for all
 	Source   string     // the name by which the ledger knows the file; if empty, its first entry names it
-	Finished bool       // nothing will be added to the input, so its last line is whole
+	Finished bool       // nothing will be added to the input, although other options say that it grows
 	Overlap  Overlap    // if empty, Import refuses an overlap, and Follow skips it
 	Lookback int        // see LookbackDefault
 	Rejects  *Rejects   // if nil, a bad line is an error
@@ -30,12 +30,14 @@ type ImportOptions struct {
 
 	LookbackChosen bool // by the user, so that it holds for small files too
 
-	Encoding   string // the code page of lines that are not UTF-8
-	HeaderLine int    // of CSV; 0 for the first line that is not blank
+	Encoding string // the code page of lines that are not UTF-8
+	Table    logfile.Table
 
-	// These two are of one input; see csv_former.go.
-	former  formerPart
-	literal bool
+	// Preview gets the first entries of a table before its first import writes them. An error ends the import. It may be nil.
+	Preview func(name string, contents []string) error
+
+	// Set by Follow:
+	following, skipsByDefault bool
 }
 
 // Check returns the fault in options that a user has chosen for a number of inputs.
@@ -45,10 +47,8 @@ func (o *ImportOptions) Check(inputs int) error {
 	switch {
 	case err != nil:
 		return fmt.Errorf("--encoding: %w", err)
-	case o.HeaderLine < 0:
-		return fmt.Errorf("--header-line is %d: the first line has the number 1", o.HeaderLine)
-	case o.HeaderLine > 0 && o.Format != FormatCSV:
-		return errors.New("--header-line is only for --format csv")
+	case o.Format != FormatCSV && (o.Table.HeaderLine != 0 || o.Table.Separator != "" || o.Table.Columns != nil):
+		return errors.New("--header-line, --separator and --columns are only for --format csv")
 	case !known:
 		return fmt.Errorf("--format is %.40q: use entries, raw, jsonl, text, csv or json-array", o.Format)
 	case !slices.Contains([]Overlap{"", OverlapRefuse, OverlapSkip, OverlapAppend, OverlapKeep}, o.Overlap):
@@ -58,7 +58,7 @@ func (o *ImportOptions) Check(inputs int) error {
 	case inputs > 1 && o.Source != "" && o.strict():
 		return errors.New("--source names one file of JSON lines: leave it out, or use --format jsonl for the files of a rotated log")
 	}
-	return Check(o.Defaults)
+	return cmp.Or(o.Table.Check(), Check(o.Defaults))
 }
 
 func (o *ImportOptions) jsonLines() bool { return formats[o.Format] == logfile.JSONLines }
@@ -67,8 +67,18 @@ func (o *ImportOptions) jsonLines() bool { return formats[o.Format] == logfile.J
 // Files of these formats do not grow, so such an input shows that a producer or a download has failed.
 func (o *ImportOptions) wholeFiles() bool { return o.Format == FormatEntries || o.Format == FormatRaw }
 
-// finished reports whether nothing of an input may wait for a later run.
-func (o *ImportOptions) finished() bool { return o.Finished || o.wholeFiles() }
+// grows reports whether the user has said that an input may end within a line that is still being written.
+func (o *ImportOptions) grows() bool {
+	return !o.Finished && (o.following || o.Source != "" || o.Overlap == OverlapKeep)
+}
+
+// onlyCollection returns the collection of all lines, or nothing if a line can name any.
+func (o *ImportOptions) onlyCollection() string {
+	if o.Format == FormatEntries && o.Defaults.CollectionID == wire.DefaultCollection {
+		return ""
+	}
+	return o.Defaults.CollectionID
+}
 
 // strict reports whether a file must fit the one source that its first entry or --source names.
 // Such a file is not rotated, so one that does not fit was changed.
@@ -104,22 +114,15 @@ type ImportFile struct {
 // committed. Entries cannot be deleted, so it checks the lines of all files before it writes any.
 func (l *Ledger) Import(ctx context.Context, files []ImportFile, o ImportOptions, done func(Imported) error) error {
 	checked := make([]*importFile, len(files))
-	logged, err := l.loggedSources(ctx, &o, len(files))
-	if err != nil {
-		return withAdvice(fmt.Errorf("nothing was imported: %w", err), "run the command again")
-	}
 	for i, file := range files {
-		own, err := l.optionsForFile(ctx, file, o, logged)
-		if err != nil {
-			return fmt.Errorf("nothing was imported: %s: %w", file.Name, err)
-		}
-		checked[i] = newImportFile(file, own)
+		checked[i] = newImportFile(file, &o)
 		if err := checked[i].validate(ctx); err != nil {
 			return fmt.Errorf("nothing was imported: %s: %w", file.Name, err)
 		}
 	}
 	var places map[*importFile]*resumption
 	if o.Overlap == OverlapKeep {
+		var err error
 		places, err = l.placeFiles(ctx, checked, &o)
 		if err != nil {
 			return withAdvice(fmt.Errorf("nothing was imported: %w", err), "run the command again")
@@ -129,7 +132,7 @@ func (l *Ledger) Import(ctx context.Context, files []ImportFile, o ImportOptions
 	for _, f := range checked {
 		r := places[f]
 		if r == nil {
-			r = &resumption{importer: &importer{Ledger: l}, file: f, last: sourceEntry{Entry: f.former.last}, before: before}
+			r = &resumption{importer: &importer{Ledger: l}, file: f, before: before}
 		}
 		result, err := r.run(ctx)
 		if err != nil {
@@ -160,7 +163,13 @@ func (r *resumption) run(ctx context.Context) (Imported, error) {
 		return f.result(f.Source, 0), nil
 	}
 	err := r.find(ctx)
+	if err == nil && r.known > 0 {
+		err = r.checkWriter(ctx, &f.input, r.last, r.done())
+	}
 	base := r.committed.Sequence
+	if err == nil && !r.done() && base == 0 {
+		err = r.checkOtherReading(ctx, r.source, &f.input, f.allRecords(ctx))
+	}
 	if err == nil && !r.done() {
 		err = r.commitRest(ctx)
 	}
@@ -195,6 +204,10 @@ func (r *resumption) commitRest(ctx context.Context) error {
 		}
 		if len(entries) == 0 {
 			return nil
+		}
+		err := r.file.preview(at, entries)
+		if err != nil {
+			return err
 		}
 		left := progress.Estimate(done-known, total-known, time.Since(began))
 		progress.Report(ctx, progress.Status{Step: "importing", Done: done, Total: total, Left: left, Entries: true})

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"hash/maphash"
 	"io"
+	"iter"
 	"slices"
 	"time"
 
@@ -24,7 +25,7 @@ type importFile struct {
 	first      []sourceEntry // the first runMax entries, without their contents; they name the source
 	last       sourceEntry
 	novel      []uint64      // the numbers of the first innerRunMax entries that equal no earlier one
-	start      fingerprint   // of the first entry
+	opening    sourceEntry   // the first entry
 	tail       []fingerprint // the last runMax entries, without the first one
 	collection string        // of all entries; empty if they have several
 	oneArray   bool          // the only entry is a JSON array
@@ -65,6 +66,11 @@ func (f *importFile) eachRecordBatch(ctx context.Context, skip int, do func(befo
 	return do(count-len(batch.records), batch.records)
 }
 
+// allRecords reads the file only when its records are asked for.
+func (f *importFile) allRecords(ctx context.Context) iter.Seq2[logfile.Record, error] {
+	return func(yield func(logfile.Record, error) bool) { f.records(f.text.reader(ctx))(yield) }
+}
+
 // validate checks the whole file.
 func (f *importFile) validate(ctx context.Context) error {
 	seen := map[fingerprint]bool{}
@@ -73,8 +79,8 @@ func (f *importFile) validate(ctx context.Context) error {
 		for _, s := range entries {
 			f.oneArray = len(f.first) == 0 && f.jsonLines() && f.Format != FormatEntries && s.Contents[0] == '['
 			if len(f.first) == 0 {
+				f.opening = s
 				f.collection = s.CollectionID
-				f.start = fingerprintOf(s.Entry)
 			} else {
 				f.tail = append(f.tail[max(0, len(f.tail)+1-runMax):], fingerprintOf(s.Entry))
 			}
@@ -118,7 +124,7 @@ func (f *importFile) eachBatch(ctx context.Context, skip int, do func([]sourceEn
 		var entries []sourceEntry
 		for i, p := range f.parse(records) {
 			if p.err == nil {
-				entries = append(entries, sourceEntry{Entry: p.entry, line: p.Line, record: before + i + 1, former: p.Former})
+				entries = append(entries, sourceEntry{Entry: p.entry, line: p.Line, record: before + i + 1})
 			}
 		}
 		if len(entries) == 0 {

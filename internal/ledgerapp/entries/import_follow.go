@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"iter"
 	"time"
 
 	"synod/internal/base/words"
@@ -21,13 +22,8 @@ const gatherTime = 50 * time.Millisecond
 func (l *Ledger) Follow(ctx context.Context, name string, pipe io.Reader, o ImportOptions) (Imported, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
+	o.following, o.skipsByDefault = true, o.Overlap == ""
 	o.Overlap = cmp.Or(o.Overlap, OverlapSkip) // tail begins with lines that it has printed before
-	own, pipe, remove, err := l.optionsForPipe(ctx, name, pipe, o)
-	defer remove()
-	if err != nil {
-		return Imported{}, fmt.Errorf("%s: %w", name, err)
-	}
-	o = *own
 	records := make(chan logfile.Record)
 	var ended error // valid once records is closed
 	// Goroutine: reads the pipe, which nothing can interrupt. It ends with the pipe, or at the next record after Follow.
@@ -46,8 +42,8 @@ func (l *Ledger) Follow(ctx context.Context, name string, pipe io.Reader, o Impo
 			}
 		}
 	}()
-	f := &follower{input: input{ImportOptions: &o, name: name}, importer: &importer{Ledger: l}, own: sourceEntry{Entry: o.former.last}}
-	err = f.takeAll(ctx, records)
+	f := &follower{input: input{ImportOptions: &o, name: name}, importer: &importer{Ledger: l}}
+	err := f.takeAll(ctx, records)
 	if err == nil {
 		err = f.ended(ended)
 	}
@@ -90,7 +86,7 @@ func (f *follower) takeAll(ctx context.Context, records <-chan logfile.Record) e
 			return err
 		}
 		entries, bad := f.admit(batch)
-		if err := cmp.Or(f.take(ctx, entries), bad); err != nil {
+		if err := cmp.Or(f.take(ctx, batch, entries), bad); err != nil {
 			return err
 		}
 	}
@@ -119,12 +115,22 @@ func gather(ctx context.Context, records <-chan logfile.Record) ([]logfile.Recor
 	return batch.records, nil
 }
 
-func (f *follower) take(ctx context.Context, entries []sourceEntry) error {
+// take writes the entries of a batch that the ledger lacks.
+func (f *follower) take(ctx context.Context, batch []logfile.Record, entries []sourceEntry) error {
 	entries, err := f.withoutOwn(ctx, entries)
 	if err == nil && len(entries) > 0 && f.Overlap != OverlapAppend {
 		entries, err = f.withoutOverlap(ctx, entries)
 	}
 	if err != nil || len(entries) == 0 {
+		return err
+	}
+	if f.at.Sequence == 0 && f.Overlap != OverlapKeep {
+		err = f.checkOtherReading(ctx, f.source, &f.input, withoutErrors(batch))
+	}
+	if err == nil {
+		err = f.preview(f.at, entries)
+	}
+	if err != nil {
 		return err
 	}
 	f.at = chain(f.at, entries)
@@ -133,6 +139,16 @@ func (f *follower) take(ctx context.Context, entries []sourceEntry) error {
 	}
 	f.written += uint64(len(entries))
 	return nil
+}
+
+func withoutErrors(records []logfile.Record) iter.Seq2[logfile.Record, error] {
+	return func(yield func(logfile.Record, error) bool) {
+		for _, r := range records {
+			if !yield(r, nil) {
+				return
+			}
+		}
+	}
 }
 
 // withoutOwn drops the entries that the source had before this run.
@@ -156,6 +172,10 @@ func (f *follower) withoutOwn(ctx context.Context, entries []sourceEntry) ([]sou
 		return nil, changed(f.own.line, f.had)
 	}
 	if f.own.after == f.had && len(entries) < count {
+		err := f.checkWriter(ctx, &f.input, f.own, false)
+		if err != nil {
+			return nil, err
+		}
 		f.warn("%s skipped, because an earlier input had the same. If these are other events, --overlap keep stores each line of a pipe",
 			words.Counted(f.had.Sequence, "line"))
 	}
@@ -177,11 +197,7 @@ func (f *follower) openSource(ctx context.Context, first sourceEntry) error {
 // withoutOverlap drops the entries at the start that the ledger has from another input.
 func (f *follower) withoutOverlap(ctx context.Context, entries []sourceEntry) (_ []sourceEntry, err error) {
 	if f.comparison == nil {
-		collection := f.Defaults.CollectionID
-		if f.Format == FormatEntries && collection == wire.DefaultCollection {
-			collection = "" // a line can name any
-		}
-		f.rest, f.comparison, err = f.beginComparison(ctx, collection, f.Lookback, f.own)
+		f.rest, f.comparison, err = f.beginComparison(ctx, f.onlyCollection(), f.Lookback, f.own)
 		if err != nil {
 			return nil, err
 		}
@@ -208,6 +224,12 @@ func (f *follower) withoutOverlap(ctx context.Context, entries []sourceEntry) (_
 		f.warnOfHead(c.head)
 		c.afterHead = true // it is written now, so more of it must not be skipped
 		return entries, nil
+	}
+	if inHead > 0 {
+		err = f.checkWriter(ctx, &f.input, entries[inHead-1], false)
+	}
+	if err != nil {
+		return nil, err
 	}
 	if c.afterHead {
 		f.warn("skipped %s, which the ledger has already", c.head)

@@ -37,7 +37,8 @@ const (
 	formatsHint  = "--format text takes any line, --format csv the rows of a table, --format json-array the elements of an array, and --format jsonl lines of JSON"
 	encodingHint = "if the file has a code page, name it. For Excel on Windows in Western Europe or America, pass --encoding windows-1252"
 	rejectsHint  = "--rejects FILE sets bad lines aside, and imports the others"
-	logHint      = "if it is a log that is still being written or was rotated, --format jsonl takes each whole line of JSON as it is, and lets the rest wait"
+	logHint      = "if it is a log that is still being written or was rotated, --format jsonl with --overlap keep takes each whole line of JSON as it is, and lets the rest wait"
+	growsHint    = "if the file is still being written, --overlap keep imports its whole lines, and lets the rest wait"
 )
 
 var (
@@ -115,6 +116,8 @@ func (o *ImportOptions) badLine(r logfile.Record, cause error, first bool) error
 		return hint.Add(err, "--format json-array makes an entry of each element of an array")
 	case o.wholeFiles() && (r.CutOff || first && bytes.HasPrefix(r.Raw, []byte{0})):
 		return hint.Add(err, logHint)
+	case r.CutOff && !o.Finished:
+		return hint.Add(err, growsHint+". "+rejectsHint)
 	case first && wantsJSON && r.Fault == nil && !json.Valid(r.Text):
 		return hint.Add(err, formatsHint+". "+rejectsHint)
 	case hint.Of(cause) != "":

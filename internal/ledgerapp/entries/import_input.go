@@ -23,6 +23,7 @@ type input struct {
 	unfinished *logfile.UnfinishedError
 	exported   bool // a line has a transaction ID
 	attributed bool // a line has a writer
+	disputed   bool // another run can have made other entries of its lines
 }
 
 // parsed is a record with its entry, or with the reason why it has none.
@@ -36,8 +37,7 @@ type parsed struct {
 type sourceEntry struct {
 	wire.Entry
 	line          int
-	record        int    // counted from 1; only in files
-	former        []byte // see logfile.Record
+	record        int // counted from 1; only in files
 	before, after wire.Source
 }
 
@@ -61,9 +61,7 @@ func (o *ImportOptions) records(r io.Reader) iter.Seq2[logfile.Record, error] {
 		return func(yield func(logfile.Record, error) bool) { yield(logfile.Record{}, err) }
 	}
 	page, _ := logfile.FindCodePage(o.Encoding) // Check has reported a wrong name
-	return o.former.drop(logfile.Records(text, logfile.Options{
-		Format: formats[o.Format], Finished: o.finished() || compressed, CodePage: page, HeaderLine: o.HeaderLine, Literal: o.literal,
-	}))
+	return logfile.Records(text, logfile.Options{Format: formats[o.Format], Finished: !o.grows() || compressed, CodePage: page, Table: o.Table})
 }
 
 // recordBatch is a limited number of records.
@@ -90,25 +88,26 @@ func (o *ImportOptions) parse(records []logfile.Record) []parsed {
 }
 
 // admit returns the entries of the next records, and sets bad records aside. After an error, it
-// returns the entries before it.
+// returns the entries before it, unless the error casts doubt on these too.
 func (in *input) admit(records []logfile.Record) ([]sourceEntry, error) {
 	var entries []sourceEntry
 	for _, p := range in.parse(records) {
 		if p.Warning != "" {
 			in.warn("%s", p.Warning)
 		}
+		in.disputed = in.disputed || p.Disputed || p.Converted
 		switch {
 		case p.err == nil:
-			entries = append(entries, sourceEntry{Entry: p.entry, line: p.Line, former: p.Former})
+			entries = append(entries, sourceEntry{Entry: p.entry, line: p.Line})
 			in.end = chain(in.end, entries[len(entries)-1:])
 			in.badInRow = 0
 			in.exported = in.exported || p.entry.TransactionID != ""
 			in.attributed = in.attributed || p.entry.Writer != ""
 		case errors.Is(p.err, errManifest):
 			in.exported = true
-		case errors.Is(p.err, logfile.ErrRepeatedHeader):
+		case errors.Is(p.err, logfile.ErrRepeatedHeader), errors.Is(p.err, logfile.ErrEmptyRow):
 		case errors.As(p.err, new(*logfile.FormatError)):
-			return entries, LineError{p.Line, p.err}
+			return nil, p.err
 		case in.Rejects == nil:
 			return entries, in.badLine(p.Record, p.err, in.end.Sequence == 0)
 		default:
@@ -148,17 +147,36 @@ func (in *input) ended(err error) error {
 	unfinished, ok := errors.AsType[*logfile.UnfinishedError](err)
 	wrongFormat := errors.As(err, new(*logfile.FormatError))
 	switch {
-	case ok && !in.finished():
+	case ok && in.wholeFiles() && errors.Is(err, logfile.ErrNoLineEnd):
+		return hint.Add(err, "if it is whole, pass --finished")
+	case ok && in.wholeFiles():
+		return hint.Add(err, logHint)
+	case ok && in.grows():
 		in.unfinished = unfinished
 		return nil
 	case ok && !in.Finished:
-		return hint.Add(err, logHint)
+		return hint.Add(err, growsHint)
 	case errors.Is(err, logfile.ErrNotUTF8):
 		return hint.Add(err, encodingHint)
-	case wrongFormat:
+	case wrongFormat && in.Format != FormatCSV:
 		return hint.Add(err, formatsHint)
 	}
 	return err
+}
+
+// previewMax is the number of entries that the user sees before the first import of a table.
+const previewMax = 3
+
+// preview shows entries that are about to be written after a state of their source, if they are its first ones.
+func (in *input) preview(at wire.Source, entries []sourceEntry) error {
+	if in.Preview == nil || in.Format != FormatCSV || at.Sequence > 0 {
+		return nil
+	}
+	var contents []string
+	for _, s := range entries[:min(len(entries), previewMax)] {
+		contents = append(contents, s.Contents)
+	}
+	return in.Preview(in.name, contents)
 }
 
 func (in *input) warn(format string, a ...any) {
@@ -167,15 +185,12 @@ func (in *input) warn(format string, a ...any) {
 
 // result tells the user what was left out, and returns the result for a number of written entries.
 func (in *input) result(source string, written uint64) Imported {
-	r := Imported{Imported: written, Skipped: in.former.end.Sequence + in.end.Sequence - written, Source: source, Rejected: in.rejected}
+	r := Imported{Imported: written, Skipped: in.end.Sequence - written, Source: source, Rejected: in.rejected}
 	if in.unfinished != nil {
 		r.WaitingLine = in.unfinished.Line
 		advice := ""
-		switch {
-		case errors.Is(in.unfinished, logfile.ErrNoLineEnd):
+		if errors.Is(in.unfinished, logfile.ErrNoLineEnd) {
 			advice = ". If it is whole, pass --finished"
-		case errors.Is(in.unfinished, logfile.ErrOpenQuote):
-			advice = ". If the file is whole, close the quotation mark, or pass --finished to treat all that waits as one bad row"
 		}
 		lines := linesWithVerb(in.unfinished.Line, in.unfinished.LastLine, "waits", "wait")
 		in.warn("%s for the next run: %s%s", lines, in.unfinished.Reason, advice)

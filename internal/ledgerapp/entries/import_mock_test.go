@@ -59,6 +59,10 @@ func (m *mockLedger) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	case "GET /app/sources":
 		body = m.sources[r.URL.Query().Get("source")]
 	case "GET /app/transactions":
+		if r.URL.Query().Get("toTransactionId") == "0.0" {
+			http.Error(w, `{"error":{"code":"InvalidTransactionId","message":"It is not a transaction ID."}}`, http.StatusBadRequest)
+			return
+		}
 		page := slices.DeleteFunc(slices.Clone(m.entries), func(e wire.Entry) bool { return e.CollectionID != r.URL.Query().Get("collectionId") })
 		slices.Reverse(page)
 		body = wire.Page{Entries: page}

@@ -169,10 +169,6 @@ func (m *matching) claim(s sourceEntry) bool {
 	hash := fingerprintOf(s.Entry)
 	has := func(i int) bool { return i < len(m.window) && m.window[i].hash == hash }
 	first, _ := slices.BinarySearchFunc(m.window, seen{hash, math.MinInt}, compareSeen)
-	if !has(first) && s.former != nil {
-		s.Contents, s.former = string(s.former), nil
-		return m.claim(s)
-	}
 	if !has(first+m.used[first]) || !has(first) {
 		return false
 	}
@@ -208,11 +204,6 @@ func (r *run) extend(w window, s sourceEntry) bool {
 	}
 	has := func(i int) bool { return i >= 0 && i < len(w) && w[i].hash == want.hash }
 	i, _ := slices.BinarySearchFunc(w, want, compareSeen)
-	if !has(i) && s.former != nil {
-		s.Contents = string(s.former)
-		want.hash = fingerprintOf(s.Entry)
-		i, _ = slices.BinarySearchFunc(w, want, compareSeen)
-	}
 	if !has(i) {
 		return false
 	}

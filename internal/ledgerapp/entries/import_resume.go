@@ -53,7 +53,10 @@ func (r *resumption) find(ctx context.Context) error {
 	}
 	err := r.findSource(ctx)
 	if err == nil && r.known > 0 {
-		err = r.warnOfDoubt(ctx)
+		r.warnOfDoubt()
+	}
+	if err == nil && r.known == 0 && !r.banner {
+		err = r.checkCutLine(ctx, r.file.opening, min(wire.PageMax, r.file.Lookback))
 	}
 	if err != nil || r.done() || r.file.Overlap == OverlapAppend {
 		return err
@@ -96,6 +99,10 @@ func (r *resumption) findSource(ctx context.Context) error {
 				r.known, r.last = r.committed.Sequence, last
 				return err
 			}
+			err = r.checkCutLine(ctx, last, f.Lookback)
+			if err != nil {
+				return err
+			}
 			differs = changed(last.line, r.committed)
 		}
 		if f.strict() {
@@ -110,7 +117,7 @@ func (r *resumption) findSource(ctx context.Context) error {
 }
 
 // warnOfDoubt warns if the lines that are skipped for their text may be other events than those in the ledger.
-func (r *resumption) warnOfDoubt(ctx context.Context) (err error) {
+func (r *resumption) warnOfDoubt() {
 	f := r.file
 	doubt := ""
 	twin := slices.IndexFunc(r.before, func(other *resumption) bool { return other.source == r.source && !other.file.cutOff() })
@@ -122,23 +129,11 @@ func (r *resumption) warnOfDoubt(ctx context.Context) (err error) {
 		doubt = "a longer file begins with them"
 	case r.known > 1 && f.different(r.committed) == 1:
 		doubt = "they are all equal, so another file can begin with them too"
-	case f.Source == "":
-		// A job names many old files in each run, so only the search for a growing file goes far.
-		most := min(wire.PageMax, f.Lookback)
-		if !r.done() {
-			most = r.lookback()
-		}
-		var by authorship
-		by, err = r.writerOf(ctx, r.last.Entry, most)
-		if by == byOthers {
-			doubt = "another user has imported them"
-		}
 	}
 	if doubt != "" {
 		f.warn("the lines up to line %d are skipped, but %s. If these are other events, --overlap keep stores the lines of each file and user",
 			r.last.line, doubt)
 	}
-	return err
 }
 
 func shortened(has uint64, source wire.Source) error {
@@ -207,7 +202,7 @@ func (r *resumption) compare(ctx context.Context) error {
 	}
 	if banner && !c.afterHead {
 		f.warn("it is taken for an older copy of a file that was imported. If it is another file, pass --overlap keep")
-		r.known = f.end.Sequence
+		r.known, r.last = f.end.Sequence, f.last
 		return nil
 	}
 	overlaps, err := r.skipsLater(ctx, c)
@@ -320,7 +315,7 @@ func (r *resumption) addNew(ctx context.Context, c *comparison) error {
 // compareWithEarlierFile repeats a comparison whose window did not reach the last file with the same
 // first entry. This file could be an unfinished copy of that one.
 func (r *resumption) compareWithEarlierFile(ctx context.Context, c *comparison) error {
-	w, err := r.windowFrom(ctx, r.file.collection, max(r.file.Lookback, 2*runMax), r.file.start)
+	w, err := r.windowFrom(ctx, r.file.collection, max(r.file.Lookback, 2*runMax), fingerprintOf(r.file.opening.Entry))
 	if err != nil {
 		return err
 	}

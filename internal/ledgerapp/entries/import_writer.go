@@ -2,9 +2,11 @@ package entries
 
 import (
 	"context"
+	"fmt"
 	"slices"
 	"time"
 
+	"synod/internal/base/hint"
 	"synod/internal/ledgerapp/wire"
 )
 
@@ -41,6 +43,28 @@ func (im *importer) writerOf(ctx context.Context, line wire.Entry, most int) (by
 		return by != byCaller
 	})
 	return by, err
+}
+
+// checkWriter refuses to skip an input's lines up to last, if another user has written these. They may be the same
+// events, or equal ones of another host. whole says that the input has no other lines.
+func (im *importer) checkWriter(ctx context.Context, in *input, last sourceEntry, whole bool) error {
+	if in.Source != "" || in.exported || in.Overlap == OverlapKeep || in.Overlap == OverlapSkip && !in.skipsByDefault {
+		return nil
+	}
+	want := fingerprintOf(last.Entry)
+	var own, others, ownLine, othersLine bool
+	err := im.newestLines(ctx, last.CollectionID, in.Lookback, func(e wire.Entry, place int) bool {
+		isOwn, isLine := im.isOwn(e), fingerprintOf(e) == want
+		own, ownLine = own || isOwn, isOwn && isLine
+		others, othersLine = others || !isOwn, othersLine || (!isOwn && isLine)
+		// A job names many old files in each run, so their search ends early where the user writes alone.
+		return !ownLine && (others || !whole || -place < wire.PageMax-1)
+	})
+	if err != nil || ownLine || !othersLine && (own || !others) {
+		return err
+	}
+	return hint.Add(fmt.Errorf("the ledger has its lines up to line %d, but from another user", last.line),
+		"if these are other events, pass --overlap keep, which stores the lines of each user. If they are the same, pass --overlap skip")
 }
 
 // lastWrite returns the end of the second in which the caller has last written, or zero if that is not known.

@@ -2,69 +2,259 @@ package logfile
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
-	"regexp"
+	"io"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
 )
 
-func (t *table) readHeader(r Record) (err error) {
-	text := r.Text
-	if named, ok := bytes.CutPrefix(text, []byte("sep=")); ok && len(named) == 1 && t.separator == "" { // Excel's line
-		t.separator = string(named)
-		return nil
+// This file finds the separator and the names of a table's columns. Only the first rows decide, so the reading stays
+// the same while a file grows.
+
+const (
+	separators = ",;\t|"
+	headerMax  = 1 << 20 // bytes. Each row repeats the header, so no row of a longer one fits into an entry
+	titleMax   = 10      // rows
+)
+
+// Table has what the user has said about a file of CSV. The file itself must show the rest.
+type Table struct {
+	Separator  string   // one byte
+	HeaderLine int      // the lines above this one are left out
+	Columns    []string // the names of the columns. They replace HeaderLine; without that, the file has no header
+}
+
+type header struct {
+	text     []byte // nil with Table.Columns
+	line     int
+	names    []string // as in the file, so some can be empty
+	keys     []string
+	disputed bool   // see Record
+	warning  string // for the first row
+
+	rows  int      // that checkRow has seen
+	first []string // the values of the first of them
+	below int      // its line
+}
+
+var errNoHeader = errors.New("the text ends before the header that --header-line names")
+
+func formatError(line int, format string, a ...any) error {
+	return &FormatError{fmt.Errorf("line %d: %w", line, fmt.Errorf(format, a...))}
+}
+
+// readHeader leaves only the rows below the header in t.ahead.
+func (t *table) readHeader() error {
+	err := t.skipToTable()
+	if err != nil {
+		return err
 	}
-	if len(text) > headerMax {
-		return fmt.Errorf("it has %d bytes; the maximum is %d", len(text), headerMax)
+	if t.Columns != nil {
+		return t.useColumns()
 	}
-	if text[0] == '{' || string(text) == "[" || bytes.HasPrefix(text, []byte("[{")) {
-		return errors.New("it is JSON, not CSV")
+	title := 0
+	if t.HeaderLine == 0 {
+		title, err = t.findHeader()
 	}
-	t.guessed = t.separator == ""
-	if t.guessed {
-		t.separator = commonestSeparator(text, !t.literal)
+	if err != nil {
+		return err
 	}
-	if n := countCells(text, t.headerQuoting()); n > columnsMax {
-		return fmt.Errorf("it has %d columns; the maximum is %d", n, columnsMax)
+	if title > 0 {
+		t.header.warning = fmt.Sprintf("the header is in line %d, and the title above it is left out", t.ahead[title].Line)
 	}
-	t.header = text
-	t.headerLine = r.Line
-	t.spaced = isSpaced(text, t.separator)
-	literalKeys, literalErr := keysOf(text, quoting{separators: t.separator})
-	t.keys, err = keysOf(text, quoting{separators: t.separator, spaced: true})
-	if !slices.EqualFunc(t.keys, literalKeys, bytes.Equal) {
-		t.literalKeys = literalKeys
+	t.ahead = t.ahead[title:]
+	t.header.disputed = title > 0 || t.HeaderLine > 1 || t.Separator != ""
+	return t.useHeader()
+}
+
+// skipToTable reads the lines that the user has left out, Excel's line "sep=;", and the first row.
+func (t *table) skipToTable() error {
+	last := t.HeaderLine - 1
+	if t.Columns != nil {
+		last++
 	}
-	if t.literal {
-		t.keys, err = literalKeys, literalErr
+	for t.line <= last && t.end == nil { // a title is no CSV, so its quotation marks need not be closed
+		_, t.end = t.collect(lineEnd, t.countLines)
 	}
+	if t.has(1) && len(t.ahead[0].Text) == len("sep=;") && bytes.HasPrefix(t.ahead[0].Text, []byte("sep=")) {
+		t.quoting.separators = cmp.Or(t.Separator, string(t.ahead[0].Text[len("sep="):]))
+		t.ahead = nil
+	}
+	switch {
+	case t.has(1):
+	case errors.Is(t.end, io.EOF) && t.HeaderLine > 0 && (t.Columns == nil || t.line < t.HeaderLine):
+		return &UnfinishedError{Line: t.HeaderLine, Reason: errNoHeader}
+	default:
+		return t.end
+	}
+	text := t.ahead[0].Text
+	if bytes.HasPrefix(text, []byte("{")) && t.Columns == nil || string(text) == "[" || bytes.HasPrefix(text, []byte("[{")) {
+		return formatError(t.ahead[0].Line, "it is JSON, not CSV: pass --format jsonl or --format json-array")
+	}
+	return nil
+}
+
+// findHeader returns the index in t.ahead of the first row that has several names, and as many cells as the next one.
+func (t *table) findHeader() (int, error) {
+	for i := 0; i <= titleMax && t.has(i+2); i++ {
+		fits := t.fits(t.ahead[i], t.ahead[i+1])
+		if fits != "" && !isCaption(valuesOf(t.ahead[i], fits[:1])) {
+			return i, t.checkTitle(i, fits[:1])
+		}
+	}
+	unfinished, waits := errors.AsType[*UnfinishedError](t.end)
+	switch {
+	case len(t.ahead) == 1:
+		return 0, nil
+	case waits:
+		unfinished.Line = t.ahead[1].Line
+		return 0, unfinished
+	case t.end != nil && !errors.Is(t.end, io.EOF):
+		return 0, t.end
+	case len(t.countSeparators(t.ahead[0].Raw)) > 0 && t.fits(t.ahead[0], t.ahead[1]) == "":
+		return 0, t.misfit()
+	case !t.finished:
+		return 0, formatError(t.ahead[0].Line, "it may be the header of one column, or a title above a table that is still to come: name the header's line with --header-line")
+	}
+	return 0, nil
+}
+
+// useHeader takes the first row of t.ahead for the header.
+func (t *table) useHeader() error {
+	r := t.ahead[0]
+	if r.Fault == nil && len(r.Text) > headerMax {
+		r.Fault = fmt.Errorf("it has %d bytes; the maximum is %d", len(r.Text), headerMax)
+	}
+	if r.Fault != nil {
+		return formatError(r.Line, "the header: %w", r.Fault)
+	}
+	counts := t.countSeparators(r.Raw)
+	fits := fitting(counts, counts)
+	if len(fits) > 1 && t.has(2) {
+		fits = cmp.Or(t.fits(r, t.ahead[1]), fits)
+	}
+	if len(fits) > 1 && len(t.ahead) > 1 {
+		return severalFit(r.Line, fits)
+	}
+	separator := cmp.Or(fits, t.quoting.separators)[:1]
+	q := quoting{separators: separator, spaced: true}
+	h := &t.header
+	h.text, h.line = r.Text, r.Line
+	// A name is no data, and each entry repeats it, so it does not depend on how the file was saved.
+	h.names = cells(bytes.ReplaceAll(r.Text, []byte("\r\n"), []byte("\n")), q)
+	h.disputed = h.disputed || len(counts) > 1 || separator == "|" || !slices.Equal(h.names, cells(r.Text, quoting{separators: separator}))
+	if len(h.names) > 1 { // checkRow must see each separator below a single name
+		t.quoting.separators = separator
+	}
+	t.quoting.spaced = isSpaced(r.Text, separator)
+	err := checkQuoting(r.Text, q, r.Line)
+	if err != nil {
+		return formatError(r.Line, "the header: %w", err)
+	}
+	if t.HeaderLine == 0 {
+		err = t.checkHeader(separator)
+	}
+	if err != nil {
+		return err
+	}
+	t.ahead = t.ahead[1:]
+	t.possible, t.quoting.separators = t.quoting.separators, separator
+	h.keys, err = keysOf(h.names)
+	if err != nil {
+		return formatError(r.Line, "the header: %w. Pass other names with --columns and --header-line %d", err, r.Line)
+	}
+	return nil
+}
+
+// useColumns takes the separator that gives the first row a cell for each name.
+func (t *table) useColumns() (err error) {
+	r := t.ahead[0]
+	counts := t.countSeparators(r.Raw)
+	several := len(counts) > 0
+	maps.DeleteFunc(counts, func(_ byte, count int) bool { return count+1 != len(t.Columns) })
+	fits := fitting(counts, counts)
+	switch {
+	case len(fits) > 1:
+		return severalFit(r.Line, fits)
+	case fits == "" && t.Separator == "" && (several || len(t.Columns) > 1):
+		return formatError(r.Line, "it does not have as many cells as --columns has names, which is %d: check the names, or pass --separator", len(t.Columns))
+	}
+	t.quoting = quoting{separators: cmp.Or(fits, t.quoting.separators)[:1]}
+	t.header.disputed = true
+	t.header.keys, err = keysOf(t.Columns)
 	return err
 }
 
-// keysOf returns the names of a header as JSON, also with an error.
-func keysOf(header []byte, q quoting) (keys [][]byte, err error) {
+// Check returns the fault in what the user has said.
+func (o Table) Check() error {
+	_, err := keysOf(o.Columns)
+	switch {
+	case err != nil:
+		return fmt.Errorf("--columns: %w", err)
+	case o.Columns != nil && len(o.Columns) == 0:
+		return errors.New("--columns is empty: pass names such as date,who,amount")
+	case o.HeaderLine < 0:
+		return fmt.Errorf("--header-line is %d: the first line has the number 1", o.HeaderLine)
+	case len(o.Separator) > 1 || strings.ContainsAny(o.Separator, "\"\r\n"):
+		return fmt.Errorf("--separator is %.40q: use tab, or one character of ASCII such as , ; or |", o.Separator)
+	}
+	return nil
+}
+
+func keysOf(names []string) (keys []string, _ error) {
+	if len(names) > columnsMax {
+		return nil, fmt.Errorf("it has more than %d columns", columnsMax)
+	}
 	seen := map[string]bool{}
-	unnamed := 0
-	// A name is no data, and each later entry repeats it, so it does not depend on how the file was saved.
-	cells(withoutCR(header), q, func(value []byte) {
-		name := string(value)
-		if name == "" {
-			unnamed++
-			name = "column " + strconv.Itoa(len(keys)+1)
-		}
+	for i, name := range names {
+		name = cmp.Or(name, "column "+strconv.Itoa(i+1))
 		if seen[name] {
-			err = fmt.Errorf("two columns have the name %.80q: rename one, or add a header row", name)
+			return nil, fmt.Errorf("two columns have the name %.80q", name)
 		}
 		seen[name] = true
-		keys = append(keys, quote(name))
-	})
-	// A spreadsheet pads a title with separators. Taken for the header, it would be in each entry for good.
-	if unnamed > 1 && unnamed >= len(keys)-1 {
-		return keys, fmt.Errorf("%d of its %d columns have no name, as in a title: name the line of the header with --header-line", unnamed, len(keys))
+		keys = append(keys, name)
 	}
-	return keys, err
+	return keys, nil
+}
+
+// countSeparators counts the possible separators of a row, except those within quotation marks.
+func (t *table) countSeparators(raw []byte) map[byte]int {
+	q := quoting{separators: t.quoting.separators, spaced: true}
+	counts := map[byte]int{}
+	for _, c := range bytes.TrimPrefix(raw, []byte(mark)) {
+		_, separates := q.step(c)
+		if separates && c != '\n' && c != '\r' {
+			counts[c]++
+		}
+	}
+	return counts
+}
+
+// fitting returns the separators that two rows have equally often.
+func fitting(a, b map[byte]int) (fits string) {
+	for _, c := range slices.Sorted(maps.Keys(a)) {
+		if a[c] == b[c] {
+			fits += string([]byte{c})
+		}
+	}
+	return fits
+}
+
+func (t *table) fits(a, b Record) string {
+	return fitting(t.countSeparators(a.Raw), t.countSeparators(b.Raw))
+}
+
+func severalFit(line int, fits string) error {
+	return formatError(line, "its separator may be %q or %q: name it with --separator", fits[:1], fits[1:2])
+}
+
+// valuesOf returns the cells of a row without their spaces, also if the row is not UTF-8.
+func valuesOf(r Record, separator string) []string {
+	return cells(bytes.TrimPrefix(r.Raw, []byte(mark)), quoting{separators: separator, spaced: true})
 }
 
 // isSpaced reports whether a header has separators, and a space after each of them. Only then it is certain that
@@ -82,146 +272,4 @@ func isSpaced(header []byte, separator string) bool {
 		}
 	}
 	return spaced
-}
-
-func commonestSeparator(header []byte, spaced bool) string {
-	q := quoting{separators: separators, spaced: spaced}
-	var count [256]int
-	for _, c := range header {
-		if _, separates := q.step(c); separates {
-			count[c]++
-		}
-	}
-	best := separators[0]
-	for _, c := range []byte(separators) {
-		if count[c] > count[best] {
-			best = c
-		}
-	}
-	return string(rune(best))
-}
-
-// headerCheck compares the header with the rows below it.
-type headerCheck struct {
-	headerLine int
-	guessed    bool // no line names the separator
-	rows       int
-	first      []string // the cells of the first row
-	firstLine  int
-}
-
-var (
-	numeric = regexp.MustCompile(`^\s*[-+]?[.,]?[0-9][-+0-9.,:/ eETZ%]*$`)         // also a date or a time
-	amount  = regexp.MustCompile(`^\s*[-+]?(\p{Sc}\s*|[A-Z]{3} )?[-+]?[.,]?[0-9]`) // also with a currency or a unit
-	year    = regexp.MustCompile(`^(19|20)[0-9]{2}$`)
-	unit    = regexp.MustCompile(`^\s*(\([^0-9].*\)|\[[^0-9"{[].*\])\s*$`)
-)
-
-// titleRowsMax is the number of first rows among which the real header is looked for, if the first line is a title.
-const titleRowsMax = 10
-
-func headerAdvice(line int) string {
-	return fmt.Sprintf("if the lines above it are a title, pass --header-line %d", line)
-}
-
-// checkHeader returns an error for the first row, if the header is not what it seems: its names would be in each
-// entry for good. If only a later row raises a doubt, that gets a warning, because the first may be written already.
-func (t *table) checkHeader(r *Record, row []byte) error {
-	t.rows++
-	if t.rows == 1 && t.hasOtherSeparator(row) {
-		return &FormatError{fmt.Errorf("it has several columns, but the header has one: %s. "+
-			"If the table has one column, begin the file with the line sep=,", headerAdvice(r.Line))}
-	}
-	if t.rows <= titleRowsMax && r.Fault != nil && len(row) <= rowMax && countCells(row, t.cellQuoting()) > len(t.keys) {
-		r.Fault = fmt.Errorf("%w: %s", r.Fault, headerAdvice(r.Line))
-	}
-	if r.Fault == nil && t.hasOtherSeparator(row) {
-		t.guessed = false // one warning is enough
-		r.Warning = fmt.Sprintf("line %d has a semicolon or a tab, but the header has one column, as a title has. Each row is taken for one cell", r.Line)
-		if t.rows <= titleRowsMax {
-			r.Warning += "; " + headerAdvice(r.Line)
-		}
-	}
-	if t.rows > 2 {
-		return nil
-	}
-	var values []string
-	if r.Fault == nil {
-		values = valuesOf(row, t.cellQuoting())
-	}
-	if t.rows == 2 {
-		if isAboveNumbers(t.first, values) {
-			r.Warning = fmt.Sprintf("line %d has only text above numbers, as the second row of a header has. It is taken for data", t.firstLine)
-		}
-		return nil
-	}
-	t.first, t.firstLine = values, r.Line
-	if t.isBelowTitle(r.Line, row, values) {
-		r.Warning = fmt.Sprintf("line %d is taken for the header, but looks like a title, and line %d like the header: %s", t.headerLine, r.Line, headerAdvice(r.Line))
-	}
-	_, err := checkQuoting(t.header, t.headerQuoting(), t.headerLine)
-	switch {
-	case err != nil:
-		err = fmt.Errorf("the header above it: %w", err)
-	case continuesHeader(valuesOf(t.header, t.headerQuoting()), values):
-		err = fmt.Errorf("it looks like the second row of a header: join the two into one row that names each column, or, %s. "+
-			"If it is data, give each column a name, and do not begin with a row of only bracketed cells", headerAdvice(r.Line))
-	default:
-		return nil
-	}
-	return &FormatError{err}
-}
-
-// isBelowTitle reports whether the first row could be a header, and the line above it is set apart by a blank line, or
-// has the spaces of a sentence. A title with a comma can have as many cells as the table, so nothing is certain.
-func (t *table) isBelowTitle(line int, row []byte, values []string) bool {
-	if t.titleEnd > 0 || len(values) == 0 || slices.Contains(values, "") || slices.ContainsFunc(values, amount.MatchString) {
-		return false
-	}
-	apart := line > t.headerLine+countBreaks(t.header)+1
-	return apart || (t.spaced && !isSpaced(row, t.separator))
-}
-
-// hasOtherSeparator reports whether a row has a separator, although the header has none.
-func (t *table) hasOtherSeparator(row []byte) bool {
-	return len(t.keys) == 1 && t.guessed && len(row) <= rowMax && countCells(row, quoting{separators: separators}) > 1
-}
-
-func valuesOf(row []byte, q quoting) (values []string) {
-	cells(row, q, func(value []byte) { values = append(values, string(value)) })
-	return values
-}
-
-// continuesHeader reports whether a row has only units, or names the columns that a merged cell above it has left without one.
-func continuesHeader(header, row []string) bool {
-	units, others, named := 0, 0, 0
-	for i, value := range row {
-		switch {
-		case strings.TrimSpace(value) == "":
-			continue
-		case numeric.MatchString(value) && !year.MatchString(value):
-			return false
-		case unit.MatchString(value):
-			units++
-		default:
-			others++
-		}
-		if i > 0 && header[i] == "" { // a column of row labels often has no name
-			named++
-		}
-	}
-	return named > 0 || (units > 1 && others == 0)
-}
-
-// isAboveNumbers reports whether a row has no number, but has text above one in the next row.
-func isAboveNumbers(row, next []string) bool {
-	if len(row) != len(next) || slices.ContainsFunc(row, amount.MatchString) {
-		return false
-	}
-	for i, value := range row {
-		if value != "" && numeric.MatchString(next[i]) {
-			return true
-		}
-	}
-	return false
 }

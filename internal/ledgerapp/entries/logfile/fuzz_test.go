@@ -64,7 +64,7 @@ func FuzzCSV(f *testing.F) {
 		}
 		var file bytes.Buffer
 		testkit.NoError(t, csv.NewWriter(&file).WriteAll([][]string{{"n", "a", "b"}, {"1", a, b}}))
-		records, err := read(&file, CSV, true)
+		records, err := readWith(&file, Options{Format: CSV, Finished: true, Table: Table{HeaderLine: 1}})
 		if err != nil || len(records) != 1 {
 			t.Fatalf("got %q and %v, want one record", records, err)
 		}

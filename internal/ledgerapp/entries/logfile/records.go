@@ -43,21 +43,17 @@ type Record struct {
 	CutOff    bool   // the text ends within this line of JSON
 	Fault     error  // if not nil, the record is bad, and has no Text
 	Warning   string // what the user must be told, with its line
-	// Former is the Text that an earlier release made of a row of CSV, if that was another one. Ledgers have such entries.
-	// With Options.Literal, that release is 0.4.0.
-	Former []byte
-	// OnlyLiteral marks a row of CSV that gives this Text only with Options.Literal.
-	OnlyLiteral bool
+	Converted bool   // from the code page
+	// Disputed marks a row of CSV of which an earlier release, or a run with other options, can have made another Text.
+	Disputed bool
 }
 
 // Options say how a text is read.
 type Options struct {
-	Format     Format
-	Finished   bool      // nothing will be added to the text, so that its end also ends a record
-	CodePage   *CodePage // of the records that are not UTF-8; if nil, these are bad
-	HeaderLine int       // the lines of CSV above this one are left out
-	// Literal reads CSV as releases up to 0.5.0 did: the spaces around cells are data, and so is a row without values.
-	Literal bool
+	Format   Format
+	Finished bool      // nothing will be added to the text, so that its end also ends a record
+	CodePage *CodePage // of the records that are not UTF-8; if nil, these are bad
+	Table    Table     // for CSV
 }
 
 // UnfinishedError ends a file that is still being written. All records before it are whole.
@@ -78,9 +74,8 @@ func Records(r io.Reader, o Options) iter.Seq2[Record, error] {
 	return func(yield func(Record, error) bool) {
 		in, converted, err := asUTF8(r)
 		s := &scanner{in: in, converted: converted, finished: o.Finished, codePage: o.CodePage, line: 1, record: Record{Line: 1}}
-		t := &table{scanner: s, literal: o.Literal, titleEnd: o.HeaderLine}
 		next := map[Format]func() (Record, error){
-			JSONLines: s.jsonLine, Text: s.textLine, CSV: t.next, JSONArray: (&array{scanner: s}).element,
+			JSONLines: s.jsonLine, Text: s.textLine, CSV: newTable(s, o.Table).next, JSONArray: (&array{scanner: s}).element,
 		}[o.Format]
 		for err == nil {
 			var record Record
@@ -172,6 +167,7 @@ func (s *scanner) decoded() Record {
 	text := r.Raw
 	if s.codePage != nil && !s.converted {
 		text, r.Fault = fromCodePage(s.codePage, text)
+		r.Converted = !bytes.Equal(text, r.Raw)
 	}
 	if r.Fault != nil {
 		return r

@@ -37,7 +37,7 @@ func readWith(r io.Reader, o Options) (all []string, _ error) {
 		switch {
 		case err != nil:
 			return all, err
-		case errors.Is(record.Fault, ErrRepeatedHeader):
+		case errors.Is(record.Fault, ErrRepeatedHeader), errors.Is(record.Fault, ErrEmptyRow):
 		case record.Fault != nil:
 			all = append(all, fmt.Sprintf("%d!%s", record.Line, record.Fault))
 		default:
@@ -78,9 +78,9 @@ var samples = []struct {
 	{CSV, ";;\na;b\n;\n\"\";\"\"\n;,\n", []string{`5={"a":"","b":","}`}},
 	{CSV, "a;b\n1,5;\"ü;\"\n2;3\n", []string{`2={"a":"1,5","b":"ü;"}`, `3={"a":"2","b":"3"}`}},
 	{CSV, "a\tb\n1\t2\" \n", []string{`2={"a":"1","b":"2\" "}`}},
-	{CSV, "\"a\nb\"\n1\n", []string{`3={"a\nb":"1"}`}},
+	{CSV, "\"a\nb\"|c\n1|2\n", []string{`3={"a\nb":"1","c":"2"}`}},
 	{CSV, ",who\nfirst,ann\n", []string{`2={"column 1":"first","who":"ann"}`}},
-	{CSV, "sep=,\nsaid\nyes; no\n", []string{`3={"said":"yes; no"}`}},
+	{CSV, "sep=,\nsaid,by;to\nyes; no,1\n", []string{`3={"said":"yes; no","by;to":"1"}`}},
 	{CSV, "sep=|\na,|b\n1|2\n", []string{`3={"a,":"1","b":"2"}`}},
 	{JSONArray, "[\n {\n  \"a\": [1, \"],\\\"\"]\n },\n 12.50, \"\"\n]\n[ ][true]\n", []string{`2={"a":[1,"],\""]}`, "5=12.50", `5=""`, "7=true"}},
 }
@@ -146,7 +146,15 @@ func TestBadAndUnfinishedRecordsAreNamed(t *testing.T) {
 		{Text, false, "\x00\x00\xfe\xff\x00\x00\x00a", "UTF-32"},
 		{JSONLines, false, "1\n{}", "1=1|2={}|<nil>"},
 		{JSONLines, false, "1\n{\"a", "1=1|line 2: it is half-written"},
-		{CSV, false, "a,b\n1\n1,2\n", `2!the number of its columns is 1, but the header has 2|3={"a":"1","b":"2"}`},
+		{CSV, false, "a,b\n1,2\n1\n1,2\n", `3!the number of its columns is 1, but the header has 2|4={"a":"1","b":"2"}`},
+		{CSV, false, "a,b\n1\n1,2\n", "line 2: it does not have the columns of line 1"},
+		{CSV, false, "a,b\n1,2\na,b\n\"a\",b\n", `line 3 equals the header`},
+		{CSV, false, "a,b\n1,2\na,b\n\"a\",b\n", `|4={"a":"a","b":"b"}|<nil>`},
+		{CSV, true, "a\n1\na\n", "3!it equals the header, and may be data"},
+		{CSV, false, "who,paid,\n,2025,2026\n", "--header-line 1 or --header-line 2"},
+		{CSV, false, "time,heat\n(s),[°C]\n", "--header-line 1 or --header-line 2"},
+		{CSV, true, "Report\nwho;paid\n", "--header-line 1 or --header-line 2"},
+		{CSV, true, "said\n" + strings.Repeat("x\n", 2*titleMax) + "a;b\n", "--header-line 1 or --header-line 22"},
 		{CSV, false, "a\n\"1\n2\n", "line 2: a quotation mark is not closed"},
 		{CSV, true, "a\r1\r\"2", `2={"a":"1"}|3!a quotation mark is not closed`},
 		{CSV, false, "a,b\n1,\"x\r\ny\nz\r\"\r\n", `2={"a":"1","b":"x\r\ny\nz\r"}|<nil>`},
@@ -154,26 +162,11 @@ func TestBadAndUnfinishedRecordsAreNamed(t *testing.T) {
 		{CSV, false, "a,b\n\"1\" ,2\n", "2!cell 1 has text after its closing quotation mark:"},
 		{CSV, false, "a,b\n1,\"x\n2,\"y\"\n3,z\n", "2!cell 2 has text after its closing quotation mark in line 3:"},
 		{CSV, false, "a,b\n1,5\" disk\n2,x\n", `2={"a":"1","b":"5\" disk"}|3={"a":"2","b":"x"}`},
-		{CSV, false, "a,b\n1,5\" disk\n", "warning: line 2 has a quotation mark within a cell"},
-		{CSV, false, "a,b,c\n1, \"x,y\"\n", "2!cell 2 has a quotation mark, but does not begin with one"},
-		{CSV, false, "a\tb\tc\n1\t \"x\ty\"\n", "2!cell 2 has a quotation mark, but does not begin with one"},
-		{CSV, false, "\"a\"x,b\n1,2\n", "2!the header above it: cell 1 has text after"},
-		{CSV, false, "a\n1\na\n\"a\"\n", `2={"a":"1"}|warning: line 3 equals the header`},
-		{CSV, false, "a\n1\na\n\"a\"\n", `|4={"a":"a"}|<nil>`},
-		{CSV, false, "Who,,Paid\nfirst,last,EUR\n", "2!it looks like the second row of a header"},
-		{CSV, false, "who,paid,\n,2025,2026\n", "2!it looks like the second row of a header"},
-		{CSV, false, "time,heat\n(s),[°C]\n", "2!it looks like the second row of a header"},
-		{CSV, false, "time,heat\ns,°C\n1,20.5\n", "warning: line 2 has only text above numbers"},
-		{CSV, false, "Report\nwho;paid\n", "2!it has several columns, but the header has one"},
-		{CSV, false, "Report\nMay\nwho;paid\n", "taken for one cell; if the lines above it are a title, pass --header-line 3"},
-		{CSV, false, "said\nyes\nno; never\n", `3={"said":"no; never"}`},
-		{CSV, false, "Report, May\n\nwho,when,paid\n", "pass --header-line 3"},
-		{CSV, false, "Orders, March\nitem,city\n", `pass --header-line 2|2={"Orders":"item","March":"city"}`},
-		{CSV, false, "Orders,March\r\n\r\nitem,city\r\n", `pass --header-line 3|3={"Orders":"item","March":"city"}`},
-		{CSV, false, "Report,,\nwho,when,paid\n", "with --header-line"},
-		{CSV, false, "said\n" + strings.Repeat("x\n", titleRowsMax) + "a;b\n", "warning: line 12 has a semicolon"},
-		{CSV, false, "a,a\n", `line 1, the header: two columns have the name "a"`},
-		{CSV, false, strings.Repeat(",", columnsMax) + "a\n", "16385 columns"},
+		{CSV, false, "a,b,c\n1,2,3\n1, \"x,y\"\n", "3!cell 2 has a quotation mark, but does not begin with one"},
+		{CSV, false, "a\tb\n1\t \"x\"\n", "2!cell 2 has a quotation mark, but does not begin with one"},
+		{CSV, false, "\"a\"x,b\n1,2\n", "line 1: the header: cell 1 has text after"},
+		{CSV, false, "a,a\n", `line 1: the header: two columns have the name "a"`},
+		{CSV, false, strings.Repeat(",", columnsMax) + "a\n", "more than 16384 columns"},
 		{CSV, false, "{\"a\":1}\n", "it is JSON"},
 		{JSONArray, false, "{}", "line 1: it does not begin a JSON array"},
 		{JSONArray, false, "[1,\n2", "1=1|line 2: the array is not closed"},
@@ -194,23 +187,22 @@ func TestOptionsReadWhatAFileDoesNotSay(t *testing.T) {
 		Options
 		text, want string
 	}{
-		{Options{Format: CSV, HeaderLine: 3}, "\"5 disks\n\na;b\n1;2\n", `4={"a":"1","b":"2"}|<nil>`},
-		{Options{Format: CSV, HeaderLine: 3}, mark + "Title,\r\n,\r\na,b\r\n1,2\r\n", `4={"a":"1","b":"2"}|<nil>`},
-		{Options{Format: CSV, HeaderLine: 3}, "Title\n", "line 3: the text ends before the header that --header-line names"},
-		{Options{Format: CSV, HeaderLine: 2}, "Title\na,b\n", "<nil>"},
-		{Options{Format: CSV, HeaderLine: 1}, "a,b\n\nx,y\n", `3={"a":"x","b":"y"}|<nil>`},
+		{Options{Format: CSV, Table: Table{HeaderLine: 3}}, "\"5 disks\n\na;b\n1;2\n", `4={"a":"1","b":"2"}|<nil>`},
+		{Options{Format: CSV, Table: Table{HeaderLine: 3}}, mark + "Title,\r\n,\r\na,b\r\n1,2\r\n", `4={"a":"1","b":"2"}|<nil>`},
+		{Options{Format: CSV, Table: Table{HeaderLine: 3}}, "Title\n", "line 3: the text ends before the header that --header-line names"},
+		{Options{Format: CSV, Table: Table{HeaderLine: 2}}, "Title\na,b\n", "<nil>"},
+		{Options{Format: CSV, Table: Table{HeaderLine: 1}}, "a,b\n\nx,y\n", `3={"a":"x","b":"y"}|<nil>`},
 		{Options{Format: CSV}, "a,b\r\nx,y\r\n", `2={"a":"x","b":"y"}|<nil>`},
 		{Options{Format: CSV}, "a, b\nx, y\n", `2={"a":"x","b":"y"}|<nil>`},
 		{Options{Format: CSV}, "a, b\n\nx,1\n", `3={"a":"x","b":"1"}|<nil>`},
 		{Options{Format: CSV}, "a;b\nbolts;12,50 €\nnuts;7\n", `2={"a":"bolts","b":"12,50 €"}|3={"a":"nuts","b":"7"}|<nil>`},
-		{Options{Format: CSV}, "a\n$5\n7\n", `2={"a":"$5"}|3={"a":"7"}|<nil>`},
+		{Options{Format: CSV, Finished: true}, "a\n$5\n7\n", `2={"a":"$5"}|3={"a":"7"}|<nil>`},
 		{Options{Format: Text, CodePage: testkit.Must(FindCodePage("windows-1252"))}, "\x80\n", "1=€|<nil>"},
 		{Options{Format: Text, CodePage: testkit.Must(FindCodePage("latin1"))}, "\xa4\xf6\x80\n", "1=¤ö\u0080|<nil>"},
 		{Options{Format: CSV, CodePage: windows}, "\x80,b\nK\xf6ln,1\nKöln,2\n", `2={"€":"Köln","b":"1"}|3={"€":"Köln","b":"2"}|<nil>`},
 		{Options{Format: Text, CodePage: windows}, "a\x81\n", "1!column 2: 0x81 is no character of Windows 1252|<nil>"},
 		{Options{Format: Text, CodePage: testkit.Must(FindCodePage("iso-8859-2"))}, "\xa3\xf3d\xbc\n", "1=Łódź|<nil>"},
 		{Options{Format: JSONArray, CodePage: windows}, "[\"\xe4\"]", `1="ä"|<nil>`},
-		{Options{Format: CSV, Literal: true}, "a, b\n1, 2\n,\n", `2={"a":"1"," b":" 2"}|3={"a":""," b":""}|<nil>`},
 	} {
 		all, err := readWith(iotest.OneByteReader(strings.NewReader(c.text)), c.Options)
 		if got := strings.Join(append(all, fmt.Sprint(err)), "|"); got != c.want {

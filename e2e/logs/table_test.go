@@ -1,0 +1,103 @@
+//go:build e2e
+
+package logs
+
+import (
+	"encoding/json"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"synod/e2e/harness"
+	"synod/internal/lab/testkit"
+)
+
+const (
+	payments = `{"who":"ann","paid":"1,50"} {"who":"bob","paid":"20"}`
+	cities   = `{"who":"ann","city":"Graz"} {"who":"bob","city":"Bern"}`
+)
+
+// tables has files of CSV, each with its options, and with its entries or a part of its refusal.
+var tables = []struct{ name, text, options, entries, refusal string }{
+	{"commas", "who,paid\nann,\"1,50\"\nbob,20\n", "", payments, ""},
+	{"semicolons", "who;paid\nann;1,50\nbob;20\n", "", payments, ""},
+	{"tabs", "who\tpaid\rann\t1,50\rbob\t20\r", "", payments, ""},
+	{"bars", "who|paid\nann|1,50\nbob|20\n", "", payments, ""},
+	{"mark and no last line end", "\ufeff\"who\";paid\r\nann;1,50\r\nbob;20", "", payments, ""},
+	{"empty rows", ";\nwho;paid\n\nann;1,50\n;\n  \nbob;20\n\"\";\"\"\n", "", payments, ""},
+	{"blank line after each row", "who,city\r\r\nann,Graz\r\r\nbob,Bern\r\r\n", "", cities, ""},
+	{"spaces", "who, paid\nann, \"1,50\"\nbob , 20\n", "", payments, ""},
+	{"line of Excel", "sep=:\nwho:paid\nann:1,50\nbob:20\n", "", payments, ""},
+	{"joined files", "who;paid\nann;1,50\nwho;paid\nbob;20\n", "", payments, ""},
+	{"bytes of cells", "a,b\n\" x\r\ny\rz\n\"\"\",5\" <disk> \n", "", `{"a":" x\r\ny\rz\n\"","b":"5\" <disk> "}`, ""},
+	{"only a header", "who,paid\n", "", "", ""},
+
+	{"title", "Payments\nMarch\nwho;paid\nann;1,50\nbob;20\n", "", payments, ""},
+	{"title of a log", "Payments\nwho;paid\nann;1,50\nbob;20\n", "--overlap keep", payments, ""},
+	{"title set apart", "People\n\nwho,city\nann,Graz\nbob,Bern\n", "", cities, ""},
+	{"padded title", "Payments, March;\n;\nwho;paid\nann;1,50\nbob;20\n", "", payments, ""},
+	{"narrow title", "Payments, March\nwho,paid,to\nann,5,bob\n", "", `{"who":"ann","paid":"5","to":"bob"}`, ""},
+	{"title or one column", "name\nSmith, John\nDoe, Jane\n", "", "", "--header-line 1 or --header-line 2"},
+	{"one column", "name\nSmith, John\nDoe, Jane\n", "--separator tab", `{"name":"Smith, John"} {"name":"Doe, Jane"}`, ""},
+	{"one column that grows", "name\nann\nbob\n", "--overlap keep", "", "--header-line"},
+	{"wide title set apart", "People,March\n\nwho,city\nann,Graz\nbob,Bern\n", "", "", "--header-line 3"},
+	{"wide title as a sentence", "People, March\nwho,city\nann,Graz\n", "", "", "--header-line 2"},
+	{"wide title above numbers", "Payments;March\nwho;paid\nann;1,50\n", "", "", "--header-line 2"},
+	{"named header", "Payments;\"March\nwho;paid\nann;1,50\nbob;20\n", "--header-line 2", payments, ""},
+	{"header below the end", "who,paid\nann,5\n", "--header-line 9", "", "ends before the header"},
+	{"details above", "From,ann,\nTo,bob,\n,,\nwho,paid,to\nann,5,bob\n", "--rejects rejects", "", "--header-line 4"},
+	{"two rows of names", "Who,,Paid\nfirst,last,EUR\nann,lee,5\n", "", "", "--columns"},
+	{"units", "who;paid\n;EUR\nann;1,50\nbob;20\n", "", "", "--header-line 2"},
+	{"units replaced", "who;paid\n;EUR\nann;1,50\nbob;20\n", "--header-line 2 --columns who,paid --separator ;", payments, ""},
+	{"separator after each row", "who,paid\nann,none,\nbob,20,\n", "", "", "--header-line 1"},
+
+	{"no header", "ann;5\nbob;20\n", "", "", "--columns"},
+	{"one row of data", "4 Mar 2026,ann\n", "", "", "--columns"},
+	{"no header above IDs", "A-17,ann\nA-18,bob\n", "", "", "--columns"},
+	{"named columns", "ann,\"1,50\"\nbob,20\n", "--columns who,paid", payments, ""},
+	{"named columns of a header", "who,paid\nann,\"1,50\"\nbob,20\n", "--columns who,paid", payments, ""},
+	{"too few names", "ann,5,bob\n", "--columns who,paid", "", "--columns has names, which is 2"},
+	{"years", "who,2025\nann,5\n", "", "", "--header-line"},
+	{"years as names", "who,2025\nann,5\n", "--header-line 1", `{"who":"ann","2025":"5"}`, ""},
+	{"equal names", "who,who\nann,5\n", "", "", `two columns have the name "who"`},
+
+	{"one separator fits", "who;paid, net\nann;5\n", "", `{"who":"ann","paid, net":"5"}`, ""},
+	{"two separators fit", "who;paid, net\nann;1,50\n", "", "", "--separator"},
+	{"named separator", "who;paid, net\nann;1,50\n", "--separator ;", `{"who":"ann","paid, net":"1,50"}`, ""},
+
+	{"stray quotation mark", "who,paid\nann,5\n\"bob,20\ncy,30\n", "", "", "line 3: a quotation mark is not closed"},
+	{"stray quotation mark in a log", "who,paid\nann,5\n\"bob,20\ncy,30\n", "--overlap keep", "", "line 3: a quotation mark is not closed"},
+	{"short row", "who,paid\nann,5\nbob", "", "", "line 3: the number of its columns is 1"},
+	{"unfinished row waits", "who;paid\nann;1,50\nbob;20\ncy;3", "--source host", payments, ""},
+	{"code page", "who,city\nann,K\xf6ln\n", "", "", "--encoding"},
+	{"named code page", "who,city\nann,K\xf6ln\n", "--encoding windows-1252", `{"who":"ann","city":"Köln"}`, ""},
+}
+
+func TestTableIsStoredRightlyOrRefused(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	sandbox := harness.In(dir).StartSandbox(t, "--kind", "ledger", "--members", "1", "--dir", filepath.Join(dir, "sb"), "--address", "127.0.0.1:0")
+	run := harness.In(dir).WithEnv(append(sandbox.Env(), "SYNOD_USER="+sandbox.Users[0], "XDG_STATE_HOME="+filepath.Join(dir, "state")))
+	for _, c := range tables {
+		testkit.NoError(t, os.WriteFile(filepath.Join(dir, "table.csv"), []byte(c.text), 0o600))
+		args := slices.Concat([]string{"entry", "import", "table.csv", "--format", "csv", "--collection", c.name}, strings.Fields(c.options))
+		out, code := run.TryCombined(t, harness.Bin("synod"), args...)
+		if (code != 0) != (c.refusal != "") || !strings.Contains(out, c.refusal) {
+			t.Errorf("%s: got exit code %d and %s, want the refusal %q", c.name, code, out, c.refusal)
+		}
+	}
+	stored := map[string][]string{}
+	for line := range strings.Lines(run.Run(t, harness.Bin("synod"), "entry", "export", "-")) {
+		var e struct{ CollectionID, Contents string }
+		testkit.NoError(t, json.Unmarshal([]byte(line), &e))
+		stored[e.CollectionID] = append(stored[e.CollectionID], e.Contents)
+	}
+	for _, c := range tables {
+		got := strings.Join(stored[c.name], " ")
+		if got != c.entries {
+			t.Errorf("%s: got the entries %s, want %s", c.name, got, c.entries)
+		}
+	}
+}
