@@ -36,6 +36,7 @@ command.`,
 		Args:    args(1, 2),
 	}
 	noWait := waitFlag(c)
+	force := c.Flags().Bool("force", false, "retire the node even if the others cannot fetch ledger entries that only it has")
 	c.RunE = func(cmd *cobra.Command, given []string) error {
 		node := given[len(given)-1]
 		if i := strings.LastIndexByte(node, '-'); i > 0 && len(given) == 1 {
@@ -49,7 +50,11 @@ command.`,
 		if err != nil {
 			return usageError{hint.Add(fmt.Errorf("%.80q is not a node of %s", node, n.Name), "kubectl synod status shows the nodes")}
 		}
-		return p.operate(cmd.Context(), cl, n, model.KindReplace, model.ReplaceInput{Ordinal: int(ordinal)}, *noWait)
+		input := map[string]any{"ordinal": ordinal}
+		if *force {
+			input["force"] = true
+		}
+		return p.operate(cmd.Context(), cl, n, model.KindReplace, input, *noWait)
 	}
 	return c
 }

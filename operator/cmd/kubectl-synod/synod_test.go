@@ -156,6 +156,7 @@ func TestCommandsCreateOperations(t *testing.T) {
 		out, errs, input string
 	}{
 		{"replace by number", []string{"replace", "bank", "1"}, []any{running, v1alpha1.OperationStatus{State: model.OperationSucceeded}}, 0, "replace bank: done\n", "StartNode 3: pulling the image\n", `{"ordinal":1}`},
+		{"replace by force", []string{"replace", "bank-1", "--force"}, []any{v1alpha1.OperationStatus{State: model.OperationSucceeded}}, 0, "replace bank: done\n", "", `{"force":true,"ordinal":1}`},
 		{"replace by pod", []string{"replace", "bank-1"}, []any{v1alpha1.OperationStatus{State: model.OperationSucceeded}}, 0, "replace bank: done\n", "", `{"ordinal":1}`},
 		{"replace the node of the only network", []string{"replace", "2"}, []any{v1alpha1.OperationStatus{State: model.OperationSucceeded}}, 0, "replace bank: done\n", "", `{"ordinal":2}`},
 		{"renew", []string{"renew"}, []any{v1alpha1.OperationStatus{State: model.OperationFailed, Message: "no majority"}}, 1, "", "kubectl synod: renew bank: failed: no majority\n", ""},
