@@ -15,7 +15,7 @@ func TestEachCallOfNextIsARequestOfItsOwn(t *testing.T) {
 		text, _ := c.Tx().Get(table, key)
 		c.Tx().Put(table, key, []byte(string(text)+string(c.Request.Body)))
 		return nil
-	})
+	}, app.NoAuth)
 	var responses []*app.Response
 	a.Intercept(func(req *app.Request, next func(*app.Request) *app.Response) *app.Response {
 		for i, header := range []app.Header{

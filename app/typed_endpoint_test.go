@@ -46,17 +46,17 @@ func shop() *app.App {
 	a := app.New("shop")
 	app.Typed(a, "POST", "/shops/{shop}", func(_ *app.Context, in purchase) (string, error) {
 		return fmt.Sprintf("%s %d %t %d %s", in.Shop, in.Limit, in.Dry, len(in.Lines), in.Note), nil
-	})
+	}, app.NoAuth)
 	app.Typed(a, "GET", "/none", func(c *app.Context, _ app.None) (app.None, error) {
 		c.SetHeader("x-seen", "yes")
 		return app.None{}, nil
-	})
+	}, app.NoAuth)
 	app.Typed(a, "GET", "/own", func(c *app.Context, _ app.None) (line, error) {
 		c.Bytes("text/css", []byte("p{}"))
 		return line{}, nil
-	})
-	app.Typed(a, "POST", "/chain", func(*app.Context, chain) (bool, error) { return true, nil })
-	app.Typed(a, "POST", "/list", func(_ *app.Context, in []line) (int, error) { return len(in), nil })
+	}, app.NoAuth)
+	app.Typed(a, "POST", "/chain", func(*app.Context, chain) (bool, error) { return true, nil }, app.NoAuth)
+	app.Typed(a, "POST", "/list", func(_ *app.Context, in []line) (int, error) { return len(in), nil }, app.NoAuth)
 	return a
 }
 

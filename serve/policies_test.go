@@ -5,12 +5,13 @@ import (
 	"testing"
 
 	"synod/app"
+	"synod/internal/node/frontend"
 )
 
 func TestEndpointWithoutAPolicyDoesNotStart(t *testing.T) {
 	a := app.New("notes")
 	a.Get("/health", nil, app.NoAuth)
-	err := checkPolicies(a)
+	err := frontend.CheckPolicies(a)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -16,6 +16,7 @@ import (
 	"synod/app"
 	"synod/internal/node"
 	"synod/internal/node/config"
+	"synod/internal/node/frontend"
 	"synod/internal/node/logfmt"
 	"synod/internal/node/systemd"
 	"synod/internal/node/tee"
@@ -46,7 +47,7 @@ func run(a *app.App, args []string, stdout io.Writer, machine tee.Machine) int {
 	if done {
 		return code
 	}
-	err := checkPolicies(a)
+	err := frontend.CheckPolicies(a)
 	if err != nil {
 		_, _ = fmt.Fprintln(stdout, err)
 		return exitValidation

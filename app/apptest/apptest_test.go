@@ -45,7 +45,7 @@ func counter(attempts *int) *app.App {
 			return 0, err
 		}
 		return v + 1, n.Put(c.Tx(), v+1)
-	})
+	}, app.NoAuth)
 	return a
 }
 

@@ -22,25 +22,25 @@ func TestPanicFailsOnlyItsRequest(t *testing.T) {
 		return c.Node().InstallIndex(app.Index{Name: "numbers", Map: "records", Apply: func(_ synod.TxID, writes []app.Write) {
 			told <- number(writes[0].Value)
 		}})
-	}).ReadOnly()
+	}, app.NoAuth).ReadOnly()
 	a.Post("/put", func(c *app.Context) error {
 		c.Tx().Put("records", []byte("k"), c.Request.Body)
 		return nil
-	})
+	}, app.NoAuth)
 	a.Post("/handler", func(c *app.Context) error {
 		c.Tx().Put("records", []byte("k"), c.Request.Body)
 		number(c.Request.Body)
 		return nil
-	})
+	}, app.NoAuth)
 	a.Get("/visit", func(c *app.Context) error {
 		c.Tx().ForEach("records", func(_, value []byte) bool { return number(value) > 0 })
 		return nil
-	}).ReadOnly()
+	}, app.NoAuth).ReadOnly()
 	a.Post("/ordered", func(c *app.Context) error {
 		c.Tx().Put("records", []byte("k"), c.Request.Body)
 		c.OnOrdered(func(synod.TxID) error { number(c.Request.Body); return nil })
 		return nil
-	})
+	}, app.NoAuth)
 	a.Get("/past", func(c *app.Context) error {
 		err := c.Node().History().At(c.Node().Committed().SeqNo, []string{"records"}, func(app.Reader) error { panic("private") })
 		if errors.Is(err, app.ErrNotYet) {
@@ -48,7 +48,7 @@ func TestPanicFailsOnlyItsRequest(t *testing.T) {
 			return nil
 		}
 		return err
-	}).Historical()
+	}, app.NoAuth).Historical()
 	s := apptest.New(t, a)
 	c := s.Anybody()
 	bad, good := "x", "\x00\x00\x00\x00\x00\x00\x00\x07"
@@ -76,7 +76,7 @@ func TestFindNamesTheTransactionThatPanicked(t *testing.T) {
 	a.Post("/put", func(c *app.Context) error {
 		c.Tx().Put("records", []byte("k"), c.Request.Body)
 		return nil
-	})
+	}, app.NoAuth)
 	var first, bad, last synod.SeqNo
 	a.Get("/find", func(c *app.Context) error {
 		got, err := ix.Find(c, []byte("b"), 1, last, 0)
@@ -92,7 +92,7 @@ func TestFindNamesTheTransactionThatPanicked(t *testing.T) {
 			}
 		}
 		return nil
-	}).ReadOnly()
+	}, app.NoAuth).ReadOnly()
 	c := apptest.New(t, a).Anybody()
 	put := func(value string) synod.SeqNo { return c.Post("/put", value).Committed().TxID().SeqNo }
 	first, bad, last = put("ab"), put("x"), put("ab")

@@ -49,6 +49,7 @@ type Service struct {
 }
 
 // New starts a service and waits until it is open. The test's cleanup stops it.
+// Like a node, it refuses an application with an endpoint that has no policy.
 func New(t testing.TB, a *app.App, options ...Option) *Service {
 	t.Helper()
 	o := &setup{now: time.Now()}
@@ -64,6 +65,10 @@ func New(t testing.TB, a *app.App, options ...Option) *Service {
 }
 
 func (s *Service) start(a *app.App, o *setup) error {
+	err := frontend.CheckPolicies(a)
+	if err != nil {
+		return err
+	}
 	// This log is the only place where the position of an application's panic appears.
 	log := slog.New(slog.NewTextHandler(s.t.Output(), &slog.HandlerOptions{Level: slog.LevelError}))
 	disk, err := ledger.Open(ledger.Config{Dir: s.t.TempDir(), Log: log})

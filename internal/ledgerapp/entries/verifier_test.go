@@ -19,7 +19,7 @@ func TestBothVerifiersGiveTheSameVerdict(t *testing.T) {
 		c.Tx().Put("m", []byte("k"), nil)
 		c.Claim(claim.Digest())
 		return nil
-	})
+	}, app.NoAuth)
 	s := apptest.New(t, a, apptest.WithUser("user", nil))
 	res, cert := s.As("user").With("x-synod-wait", "receipt").Post("/claim", nil), []byte(s.Certificate())
 	services, err := trusted.ParseList(cert)

@@ -28,7 +28,7 @@ func newNotary(t testing.TB) notary {
 		c.Tx().Put("m", []byte("k"), nil)
 		c.Claim(m.ClaimsDigest())
 		return err
-	})
+	}, app.NoAuth)
 	s := apptest.New(t, a, apptest.WithUser("user", nil))
 	keys, err := trusted.ParseList([]byte(s.Certificate()))
 	if err != nil {

@@ -20,12 +20,12 @@ func TestLinearizableOnARealNode(t *testing.T) {
 	a.Post("/set", func(c *app.Context) error {
 		c.Tx().Put(table, []byte(key), c.Request.Body)
 		return nil
-	})
+	}, app.NoAuth)
 	a.Get("/get", func(c *app.Context) error {
 		v, _ := c.Tx().Get(table, []byte(key))
 		c.Text(string(v))
 		return nil
-	}).ReadOnly()
+	}, app.NoAuth).ReadOnly()
 	s := apptest.New(t, a)
 
 	var committed atomic.Int64

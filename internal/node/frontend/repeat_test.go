@@ -40,9 +40,9 @@ func TestRepeatGetsTheFirstResponse(t *testing.T) {
 		c.Status(201)
 		c.SetHeader("location", "/there")
 		return increment(c)
-	})
-	a.Put("/add", increment)
-	a.Post("/other", increment)
+	}, app.NoAuth)
+	a.Put("/add", increment, app.NoAuth)
+	a.Post("/other", increment, app.NoAuth)
 	s := apptest.New(t, a)
 	c := s.Anybody().With(keyHeader, longKey)
 	id := c.Post("/add", "a").Expect(201).ExpectBody("1").ExpectHeader("x-synod-replayed", "").TxID().String()
@@ -102,7 +102,7 @@ func TestRepeatIsAuthenticatedAgain(t *testing.T) {
 
 func TestGuessableKeyRunsOnceAndShowsNothing(t *testing.T) {
 	a := app.New("counter")
-	a.Post("/add", increment)
+	a.Post("/add", increment, app.NoAuth)
 	a.Post("/own", func(c *app.Context) error {
 		key := []byte(c.Request.Header.Get(keyHeader))
 		if c.Tx().Has("seen", key) {
@@ -111,7 +111,7 @@ func TestGuessableKeyRunsOnceAndShowsNothing(t *testing.T) {
 		}
 		c.Tx().Put("seen", key, nil)
 		return increment(c)
-	})
+	}, app.NoAuth)
 	c := apptest.New(t, a).Anybody().With(keyHeader, "1")
 	c.Post("/add", "a").ExpectBody("1")
 	c.Post("/add", "a").ExpectError(409, synod.CodeIdempotencyKeyTooShort).ExpectHeader(txHeader, "")
@@ -123,7 +123,7 @@ func TestGuessableKeyRunsOnceAndShowsNothing(t *testing.T) {
 func TestRepeatOfUnusualResponses(t *testing.T) {
 	a := app.New("counter")
 	then := func(path string, f func(c *app.Context) error) {
-		a.Post(path, func(c *app.Context) error { return errors.Join(increment(c), f(c)) })
+		a.Post(path, func(c *app.Context) error { return errors.Join(increment(c), f(c)) }, app.NoAuth)
 	}
 	then("/final", func(c *app.Context) error { c.SetFinalHeader("location", "/at/{txid}"); return nil })
 	then("/ordered", func(c *app.Context) error {
@@ -180,7 +180,7 @@ func TestConcurrentDuplicatesWriteOnce(t *testing.T) {
 			f()
 		}
 		return nil
-	})
+	}, app.NoAuth)
 	s := apptest.New(t, a)
 	put := func(key string) *apptest.Answer { return s.Anybody().With(keyHeader, longKey+key).Post("/put", nil) }
 	meanwhile = func() { put("a").ExpectBody("2") }
@@ -193,16 +193,16 @@ func TestConcurrentDuplicatesWriteOnce(t *testing.T) {
 func TestApplicationCannotUseTheRecords(t *testing.T) {
 	const table = tables.Idempotency
 	a := app.New("curious")
-	a.Post("/add", increment)
+	a.Post("/add", increment, app.NoAuth)
 	a.Post("/read", func(c *app.Context) error {
 		n := c.Tx().Len(table)
 		c.Tx().ForEach(table, func(_, _ []byte) bool { n++; return true })
 		c.Text(strconv.Itoa(n))
 		return nil
-	})
-	a.Post("/write", func(c *app.Context) error { c.Tx().Put(table, []byte("k"), nil); return nil })
-	a.Post("/delete", func(c *app.Context) error { c.Tx().Delete(table, []byte("k")); return nil })
-	a.Post("/index", func(c *app.Context) error { return c.Node().InstallIndex(app.Index{Name: "i", Map: table}) })
+	}, app.NoAuth)
+	a.Post("/write", func(c *app.Context) error { c.Tx().Put(table, []byte("k"), nil); return nil }, app.NoAuth)
+	a.Post("/delete", func(c *app.Context) error { c.Tx().Delete(table, []byte("k")); return nil }, app.NoAuth)
+	a.Post("/index", func(c *app.Context) error { return c.Node().InstallIndex(app.Index{Name: "i", Map: table}) }, app.NoAuth)
 	var id synod.TxID
 	a.Get("/past", func(c *app.Context) error {
 		state, err := c.Node().History().State(id)
@@ -213,7 +213,7 @@ func TestApplicationCannotUseTheRecords(t *testing.T) {
 			c.Text(fmt.Sprint(state.Len(table), r.Len(table), state.Len("counter"), r.Len("counter")))
 			return nil
 		})
-	}).ReadOnly()
+	}, app.NoAuth).ReadOnly()
 	s := apptest.New(t, a)
 	id = s.Anybody().With(keyHeader, longKey).Post("/add", nil).Committed().TxID()
 	for _, c := range []*apptest.Client{s.Anybody(), s.Anybody().With(keyHeader, longKey+"2")} {
@@ -260,7 +260,7 @@ func TestRepeatNeedsTheCredentialsThatTheHandlerSaw(t *testing.T) {
 	const issuer = "https://issuer.example"
 	type account struct{ name string }
 	a := app.New("counter")
-	a.Post("/open", increment)
+	a.Post("/open", increment, app.NoAuth)
 	a.Post("/opaque", increment, app.Custom("opaque", func(c *app.Context) (any, error) { return account{c.Request.Header.Get("authorization")}, nil }))
 	a.Post("/token", increment, app.JWT)
 	s := apptest.New(t, a, apptest.WithIssuer(issuer))

@@ -14,7 +14,7 @@ import (
 // feeds is an application with a feed of two maps, and one of what it chooses.
 func feeds() *app.App {
 	a := app.New("x")
-	a.Get("/changes", app.ChangeFeed(app.Feed{Maps: []string{"public:a", "b"}, EveryRow: true})).Historical()
+	a.Get("/changes", app.ChangeFeed(app.Feed{Maps: []string{"public:a", "b"}, EveryRow: true}), app.NoAuth).Historical()
 	names := app.MapOf[string, string]("public:a")
 	a.Get("/names", app.ChangeFeed(app.Feed{Maps: []string{"public:a"}, Event: func(c *app.Context, s *app.State) (any, error) {
 		name, ok, err := names.Get(s, "name")
@@ -22,7 +22,7 @@ func feeds() *app.App {
 			return nil, err
 		}
 		return map[string]string{"name": name}, nil
-	}})).Historical()
+	}}), app.NoAuth).Historical()
 	return a
 }
 
@@ -75,7 +75,7 @@ func TestFeedSendsChangesOfItsMapsAndResumes(t *testing.T) {
 func TestFeedTooMany(t *testing.T) {
 	a := feeds()
 	var past app.History
-	a.Get("/past", func(c *app.Context) error { past = c.Node().History(); return nil }).ReadOnly()
+	a.Get("/past", func(c *app.Context) error { past = c.Node().History(); return nil }, app.NoAuth).ReadOnly()
 	svc := apptest.New(t, a)
 	nobody := svc.Anybody()
 	nobody.Get("/past").Expect(204)

@@ -16,7 +16,7 @@ func node(t *testing.T) (*apptest.Service, app.Node) {
 	t.Helper()
 	var found app.Node
 	a := app.New("x")
-	a.Get("/x", func(c *app.Context) error { found = c.Node(); return nil }).ReadOnly()
+	a.Get("/x", func(c *app.Context) error { found = c.Node(); return nil }, app.NoAuth).ReadOnly()
 	svc := apptest.New(t, a, apptest.WithSignatures("i", "s"))
 	svc.Anybody().Get("/x").Expect(204)
 	return svc, found

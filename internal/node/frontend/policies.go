@@ -1,4 +1,4 @@
-package serve
+package frontend
 
 import (
 	"fmt"
@@ -7,8 +7,8 @@ import (
 	"synod/app"
 )
 
-// checkPolicies refuses an application in which a forgotten argument would open an endpoint to everybody. a may be nil.
-func checkPolicies(a *app.App) error {
+// CheckPolicies refuses an application in which a forgotten argument would open an endpoint to everybody. a may be nil.
+func CheckPolicies(a *app.App) error {
 	if a == nil {
 		return nil
 	}
