@@ -9,7 +9,6 @@ package oldest
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 )
 
@@ -55,16 +54,7 @@ func HasAdvisory(version string) bool { return isBefore(version, Fixed) }
 
 func isBefore(version, release string) bool {
 	number, ofSynod := strings.CutPrefix(version, "synod-")
-	reported := parse(number)
-	return ofSynod && reported != nil && slices.Compare(reported, parse(release)) < 0
-}
-
-// parse returns the three numbers with which a version begins, or nil.
-func parse(version string) []int {
-	numbers := make([]int, 3)
-	_, err := fmt.Sscanf(version, "%d.%d.%d", &numbers[0], &numbers[1], &numbers[2])
-	if err != nil {
-		return nil
-	}
-	return numbers
+	reported, isRelease := Parse(number)
+	least, _ := Parse(release) // a constant
+	return ofSynod && isRelease && reported.IsBefore(least)
 }

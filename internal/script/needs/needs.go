@@ -35,7 +35,7 @@ var known = []need{
 
 func (n need) isLackedBy(version string) bool {
 	r, isRelease := releaseOf(version)
-	return IsCCF(version) || isRelease && r.isBefore(n.since)
+	return IsCCF(version) || isRelease && r.IsBefore(n.since)
 }
 
 // Lacking reports whether a version, or the name of a release, is known to lack all needs.
@@ -103,7 +103,7 @@ func (l List) String() string {
 	var newest release
 	var words []string
 	for _, n := range l.needs() {
-		if newest.isBefore(n.since) {
+		if newest.IsBefore(n.since) {
 			newest = n.since
 			words = nil
 		}

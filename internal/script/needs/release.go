@@ -1,24 +1,17 @@
 package needs
 
 import (
-	"fmt"
 	"regexp"
-	"slices"
 	"strings"
+
+	"synod/internal/base/oldest"
 )
 
-// release has the three numbers of a release of Synod.
-type release [3]int
-
-func (r release) String() string { return fmt.Sprintf("%d.%d.%d", r[0], r[1], r[2]) }
-
-func (r release) isBefore(other release) bool { return slices.Compare(r[:], other[:]) < 0 }
+type release = oldest.Number
 
 // releaseOf reads what /node/version says, or one of the usual names of a release, such as v0.6.0 or synod-0.6.0-5f3c.
 func releaseOf(version string) (r release, ok bool) {
-	number := strings.TrimPrefix(strings.TrimPrefix(version, "synod-"), "v")
-	_, err := fmt.Sscanf(number, "%d.%d.%d", &r[0], &r[1], &r[2])
-	return r, err == nil
+	return oldest.Parse(strings.TrimPrefix(strings.TrimPrefix(version, "synod-"), "v"))
 }
 
 var ofCCF = regexp.MustCompile(`^ccf-\d`)
@@ -37,5 +30,5 @@ func Known(version string) bool {
 // isKnown is false if it has no number.
 func IsBefore(version string, major, minor, patch int) (isBefore, isKnown bool) {
 	r, isRelease := releaseOf(version)
-	return IsCCF(version) || isRelease && r.isBefore(release{major, minor, patch}), IsCCF(version) || isRelease
+	return IsCCF(version) || isRelease && r.IsBefore(release{major, minor, patch}), IsCCF(version) || isRelease
 }
