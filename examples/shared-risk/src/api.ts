@@ -26,7 +26,8 @@ export interface Party {
 }
 
 export interface Overview {
-  you: Party
+  /** id is the user's ID. After a renewal, it is not the digest of the certificate. */
+  you: Party & { id: string }
   /** IDs of all users who act for the caller's party. */
   keys: string[]
   budget: { total: number; spent: number }
