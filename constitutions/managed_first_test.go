@@ -64,29 +64,6 @@ func TestFirstMembersCountBeforeTheyAreActive(t *testing.T) {
 	want("Open", 2, all...)
 }
 
-func TestVoterWhoIsSetAgainStillCounts(t *testing.T) {
-	c := newConsortium(t, tables.ServiceOpen)
-	m, err := identity.NewMember("fifth", identity.Secp384r1, time.Now())
-	if err != nil {
-		t.Fatal(err)
-	}
-	set := map[string]any{"name": "set_member", "args": map[string]any{"cert": m.CertPEM}}
-	apply := func(tx *kv.Tx) { c.call(tx, js.GovReadWrite, nil, "apply", proposalOf(t, set), "id") }
-	c.write(apply)
-	c.write(func(tx *kv.Tx) {
-		id := identity.MemberIDOf(identity.CertsDER([]byte(m.CertPEM))[0])
-		for _, gone := range []string{"voter1", "voter2", "unmarked"} {
-			tx.Delete(tables.Members, []byte(gone))
-		}
-		c.put(tx, tables.Members, []byte(id), tables.MemberInfo{Status: tables.MemberActive})
-	})
-	c.write(apply)
-	got := c.resolve("voter0", []vote{{"voter0", true}}, map[string]any{"name": "remove_member"})
-	if got != "Open" {
-		t.Errorf("one of two voters: got %s, want Open", got)
-	}
-}
-
 func TestOwnActionFilesMayReplaceOrDeleteSetMember(t *testing.T) {
 	c := newConsortium(t, tables.ServiceOpen)
 	m, err := identity.NewMember("fifth", identity.Secp384r1, time.Now())

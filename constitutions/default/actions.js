@@ -245,6 +245,7 @@ const actions = new Map();
     return keys;
   };
   const isActive = (id) => row.get("members.info", id)?.status === "Active";
+  const isOpen = () => row.get("service.info")?.status === "Open";
   const isParticipant = (id) =>
     gov("members.encryption_public_keys").has(row.key(id)) && (row.get("members.info", id)?.recovery_role ?? "Participant") === "Participant";
   const participants = () => keysOf("members.encryption_public_keys").filter(isParticipant);
@@ -257,9 +258,27 @@ const actions = new Map();
   // threshold has not counted this member, or the one that it replaces, before.
   function followHolder(id, isNew, proposalId) {
     if (!isNew || !isParticipant(id) || proposalsWithThreshold.has(proposalId)) return dropNewHolder(id);
-    if (!isActive(id) || serviceInfo().status !== "Open") return row.put(NEW_HOLDERS, proposalId ?? "", id);
+    if (!isActive(id) || !isOpen()) return row.put(NEW_HOLDERS, proposalId ?? "", id);
     const majority = Math.min(Math.floor(participants().filter(isActive).length / 2) + 1, 254);
     if (majority > serviceConfig().recovery_threshold) configure({ recovery_threshold: majority });
+  }
+
+  // shareOf returns the role and the key for which a member gets a share now, or undefined.
+  function shareOf(id) {
+    const info = row.get("members.info", id);
+    const key = gov("members.encryption_public_keys").get(row.key(id));
+    if (info === undefined || key === undefined || !holdsShare(info)) return undefined;
+    return `${info.recovery_role ?? "Participant"} ${ccf.bufToStr(key)}`;
+  }
+
+  // followShare issues shares if that of an active member has changed. An earlier share must open no later data.
+  // A service that is not open, or has too few active holders, issues them when that changes.
+  function followShare(earlier, present) {
+    if (earlier === present || !isOpen()) return;
+    const most = Math.max(participants().filter(isActive).length, Math.min(recoveryMembers(), 1));
+    if (most < serviceConfig().recovery_threshold) return;
+    if (earlier === undefined) ccf.node.triggerRecoverySharesRefresh();
+    else ccf.node.triggerLedgerRekey();
   }
 
   // keepEnoughHolders throws if a member who has lost its share leaves too few.
@@ -273,7 +292,8 @@ const actions = new Map();
 
   // configureByVote is configure for a change that members have written.
   function configureByVote(change, proposalId) {
-    configure(change);
+    // Tools ask members to raise a threshold of one, unless a vote has chosen it.
+    configure(change.recovery_threshold === 1 ? { ...change, one_share_chosen: true } : change);
     if (!given(change.recovery_threshold) || proposalId === undefined) return;
     proposalsWithThreshold.add(proposalId);
     for (const id of keysOf(NEW_HOLDERS)) {
@@ -628,7 +648,11 @@ const actions = new Map();
         const id = ccf.pemToId(args.cert);
         const party = old === undefined ? id : args.replaces;
         const wasParticipant = isParticipant(party);
-        const isNewHolder = !wasParticipant || gov(NEW_HOLDERS).has(row.key(party));
+        const isAdmittedAgain = !isActive(party) && isOpen();
+        const isNewHolder = !wasParticipant || isAdmittedAgain || gov(NEW_HOLDERS).has(row.key(party));
+        // In CCF, a member who is set again has to activate again. Until then, the others could remove it without its vote.
+        const staysActive = isActive(id);
+        const earlierShare = shareOf(id);
         text.put("members.certs", id, args.cert);
         if (args.encryption_pub_key) text.put("members.encryption_public_keys", id, args.encryption_pub_key);
         else row.drop("members.encryption_public_keys", id);
@@ -639,16 +663,17 @@ const actions = new Map();
             recovery_role: ifGiven(args.recovery_role),
             // If a new key had to activate first, fewer members would be a majority until then,
             // and a service that needs all shares could replace no key.
-            status: old?.status ?? "Accepted",
+            status: staysActive ? "Active" : (old?.status ?? "Accepted"),
           },
           id,
         );
         // The state that the member is asked to acknowledge.
         const signature = ccf.kv["public:ccf.internal.signatures"].get(ONLY);
         const root = signature === undefined ? "" : ccf.bufToJsonCompatible(signature).root;
-        row.put("members.acks", { state_digest: root }, id);
+        if (!staysActive) row.put("members.acks", { state_digest: root }, id);
         followHolder(id, isNewHolder, proposalId);
         if (wasParticipant && !isParticipant(party)) keepEnoughHolders();
+        if (staysActive) followShare(earlierShare, shareOf(id));
         if (old === undefined) return;
         dropProposalsOf(args.replaces);
         // If the old key has a share, its removal issues new ones.

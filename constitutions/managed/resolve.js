@@ -4,8 +4,7 @@
 // cannot change the application, users, members or these rules, or allow new code to join.
 // All other proposals need the votes of more than half of the active members who are not
 // operators. The first members count before they are active too: otherwise the first one to
-// activate would be a majority. So does a voter who is set again, for example to get an
-// encryption key, until it has activated again. A proposal that can no longer get these votes is rejected.
+// activate would be a majority. A proposal that can no longer get these votes is rejected.
 
 const OPERATOR_ACTIONS = [
   "transition_node_to_trusted", // only a node whose evidence passed the join policy is Pending
@@ -47,13 +46,13 @@ const isOperatorBusiness = (id) => ({ name, args }) => {
   );
 };
 
-// The set of members that count only once they are active: those whom a proposal has added.
+// The set of members that a proposal has added. All others are the service's first members.
 const addedMembers = () => ccf.kv["public:ccf.gov.synod.added_members"];
 
 const isAwaited = (id, info) =>
   info?.status === "Accepted" && !info.member_data?.is_operator && !addedMembers().has(ccf.strToBuf(id));
 
-// membersWhoCount returns the IDs of the active voters, and the number of inactive members who count.
+// membersWhoCount returns the IDs of the active voters, and the number of first members who are not active yet.
 function membersWhoCount() {
   const voters = new Set();
   let awaited = 0;
@@ -111,8 +110,7 @@ function membersWhoCount() {
   extendAction("set_member", (args) => {
     const id = ccf.pemToId(args.cert);
     const party = args.replaces || id;
-    const keepsVote = !args.replaces && membersWhoCount().voters.has(id);
-    if (keepsVote || isAwaited(party, infoOf(party))) addedMembers().delete(ccf.strToBuf(id));
+    if (isAwaited(party, infoOf(party))) addedMembers().delete(ccf.strToBuf(id));
     else addedMembers().set(ccf.strToBuf(id), new ArrayBuffer(8));
     return args.replaces ? args : withOperatorHidden(args); // a new key keeps the data as it is
   });

@@ -51,9 +51,7 @@ async function takeShares(alice, member) {
     member('proposal', 'vote', member('status', '--quiet', '--as', 'bob').trim(), '--as', 'bob')
   }
   await pass(/^Propose a share for alice/)
-  member('member', 'activate', '--as', 'alice')
   member('member', 'take-shares', '--as', 'bob', '--as', 'carol')
-  member('member', 'activate', '--as', 'bob')
   await pass('Propose to take the operator’s share')
   const holders = JSON.parse(member('member', 'list', '-o', 'json')).filter(m => m.publicEncryptionKey)
   assert.deepEqual(holders.map(m => m.memberData.identifier).sort(), ['alice', 'bob'])

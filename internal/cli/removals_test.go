@@ -99,8 +99,9 @@ func TestDecidingVoterLearnsWhichKeepersLackABan(t *testing.T) {
 }
 
 func TestStatusOffersTheThresholdOnce(t *testing.T) {
-	// As in earlier releases, a higher threshold does not replace the ledger secret.
-	s := openKeptService(t, "virtual", strings.Replace(constitutions.Default(), "const rises = moved &&", "const rises = false &&", 1))
+	// As in earlier releases, a higher threshold does not replace the ledger secret, and nothing notes a choice.
+	earlier := strings.NewReplacer("const rises = moved &&", "const rises = false &&", ", one_share_chosen: true", "")
+	s := openKeptService(t, "virtual", earlier.Replace(constitutions.Default()))
 	const warning = "One recovery share is enough"
 	s.pass("set_recovery_threshold --arg recovery_threshold=1")
 	s.run(0, "status -o json --as m0", `(?s)"warnings": \[\s+"`+warning+`.*"kind": "remedy"`)

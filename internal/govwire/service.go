@@ -14,6 +14,13 @@ type Info struct {
 	Data          json.RawMessage      `json:"serviceData"`
 	Configuration *Configuration       `json:"configuration"`
 	COSEOnly      *COSEOnly            `json:"coseOnlySignatures"`
+	// FoundedSealing is set if the founding has allowed sealed resume, and no vote has set it since.
+	FoundedSealing *FoundedSealing `json:"foundedWithSealedResume"`
+}
+
+// FoundedSealing says whether members have replaced the constitution since the founding.
+type FoundedSealing struct {
+	RulesReplaced bool `json:"rulesReplaced"`
 }
 
 // Configuration has a service's settings. A limit is nil if the node does not show it.
@@ -23,6 +30,7 @@ type Configuration struct {
 	NodeCertificateDays    *uint64 `json:"maximumNodeCertificateValidityDays"`
 	ServiceCertificateDays *uint64 `json:"maximumServiceCertificateValidityDays"`
 	RecentProposals        *uint64 `json:"recentCoseProposalsWindowSize"`
+	OneShareChosen         bool    `json:"oneShareChosen"` // a vote has set the threshold to 1
 }
 
 // COSEOnly says whether members want only COSE signatures in the ledger.

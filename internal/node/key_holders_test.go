@@ -191,6 +191,7 @@ func TestResumeHidesNoConstitution(t *testing.T) {
 	s := newService(t)
 	s.app = logapp.New()
 	s.on(home)
+	s.write("constitution.js", rulesThatReset())
 	s.launch(s.startCommand(), s.directories())
 	s.open()
 	s.allowSealing(true)

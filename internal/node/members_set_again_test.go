@@ -9,8 +9,10 @@ import (
 
 	"synod"
 	"synod/client"
+	"synod/constitutions"
 	"synod/examples/logging/logapp"
 	"synod/internal/crypto/identity"
+	"synod/internal/lab/testkit"
 	"synod/internal/lab/testkit/tier"
 )
 
@@ -19,7 +21,42 @@ func (s *service) setAgain(i int, encryptionKey string) client.Action {
 	return client.Action{Name: "set_member", Args: object{"cert": s.members[i].CertPEM, "encryption_pub_key": encryptionKey}}
 }
 
-// TestMembersWhoAreAllSetAgainCanBecomeActive: a proposal that sets all members once more, say with other data,
+// rulesThatReset is a constitution under which a member who is set again has to activate again, as in CCF.
+func rulesThatReset() string {
+	return strings.Replace(constitutions.Default(), "const staysActive = isActive(id);", "const staysActive = false;", 1)
+}
+
+// Otherwise one of two members could remove the other, once both have agreed on a new encryption key.
+func TestMemberWhoIsSetAgainKeepsItsVote(t *testing.T) {
+	tier.Check(t)
+	t.Parallel()
+	g := foundAlone(t, constitutions.Default(), false)
+	g.open()
+	g.record(2, "of the founder")
+	g.pass(client.Action{Name: "set_member", Args: object{"cert": g.all[1].CertPEM}})
+	g.activate(1)
+	g.pass(g.admission(1))
+	g.wantThreshold(2)
+	alone := testkit.Must(g.member(0).Propose(t.Context(), testkit.Must(client.ProposalBody(thresholdOf(1)))))
+	voted := testkit.Must(g.member(0).Vote(t.Context(), alone.ID, client.BallotFor))
+	if voted.State != client.ProposalOpen {
+		t.Errorf("with one of two votes, the proposal is %s", voted.State)
+	}
+	// The share for the replaced key must open no later data.
+	g.pass(g.setAgain(1, shareKeys()[2].public))
+	g.record(3, "after the new key")
+	succeeds(t, g.stop())
+	entries := g.ledgerEntries(t)
+	keys := shareKeys()
+	byOldKey := realReach(t, entries, []shareKey{keys[0], keys[1]})
+	byNewKey := realReach(t, entries, []shareKey{keys[0], keys[2]})
+	if byOldKey == 0 || byOldKey == wholeLedger || byNewKey != wholeLedger {
+		t.Errorf("the old key helps to open the ledger up to %d, and the new one up to %d. Want a part, and all", byOldKey, byNewKey)
+	}
+	g.wantNoFindings(t)
+}
+
+// TestMembersWhoAreAllSetAgainCanBecomeActive: under CCF's rules, a proposal that sets all members once more, say with other data,
 // makes all of them acknowledge the service again. The first to do so finds fewer than the
 // recovery threshold, and must become active all the same: nobody else can.
 func TestMembersWhoAreAllSetAgainCanBecomeActive(t *testing.T) {
@@ -27,6 +64,7 @@ func TestMembersWhoAreAllSetAgainCanBecomeActive(t *testing.T) {
 	t.Parallel()
 	s := start(t, logapp.New())
 	s.open()
+	s.pass(client.Action{Name: "set_constitution", Args: object{"constitution": rulesThatReset()}})
 	s.pass(client.Action{Name: "set_recovery_threshold", Args: object{"recovery_threshold": 3}})
 	var all []client.Action
 	for i := range s.members {

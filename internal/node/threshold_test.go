@@ -106,11 +106,11 @@ func TestThresholdRisesWithEachNewShareHolder(t *testing.T) {
 	}
 }
 
-// A holder who is set again, as for a new encryption key, is not active until it has joined again.
+// Under rules that reset it, a holder who is set again is not active until it has joined again.
 func TestThresholdRisesWhoeverActivatesFirst(t *testing.T) {
 	tier.Check(t)
 	t.Parallel()
-	g := foundAlone(t, constitutions.Default(), false)
+	g := foundAlone(t, rulesThatReset(), false)
 	g.open()
 	g.pass(g.admission(0), g.admission(1))
 	g.activate(1)
@@ -124,7 +124,7 @@ func TestThresholdRisesWhoeverActivatesFirst(t *testing.T) {
 func TestAuditAcceptsANewHolderWhoGetsNoShareYet(t *testing.T) {
 	tier.Check(t)
 	t.Parallel()
-	g := foundAlone(t, constitutions.Default(), false)
+	g := foundAlone(t, rulesThatReset(), false)
 	g.open()
 	g.pass(g.admission(1))
 	g.activate(1)

@@ -74,7 +74,7 @@ func claimedReach(a *readers.Answer, keys []shareKey) (reach synod.SeqNo) {
 		missing := map[string]bool{}
 		for _, p := range set.Parties {
 			missing[p.Name] = !slices.ContainsFunc(a.Keys, func(k readers.Key) bool {
-				return held[k.Fingerprint] && k.Member == p.Members[0] && k.From < set.IssuedAt && (k.Until == 0 || k.Until >= set.IssuedAt)
+				return held[k.Fingerprint] && k.Member == p.Members[0] && k.From <= set.IssuedAt && (k.Until == 0 || k.Until >= set.IssuedAt)
 			})
 		}
 		for _, group := range set.Groups {
@@ -114,12 +114,7 @@ func (s *service) wantReadersTrue(t *testing.T) {
 	if got, want := audit.WhoCanRead.Text(topics...), live.Text(topics...); got != want {
 		t.Errorf("the files say\n%sbut the node says\n%s", got, want)
 	}
-	var entries []*ledger.Entry
-	_, err = ledgercheck.Inspect(t.Context(), ledgercheck.Options{Visit: func(e ledgercheck.Entry) error {
-		entries = append(entries, e.Entry)
-		return nil
-	}}, s.path("ledger"))
-	succeeds(t, err)
+	entries := s.ledgerEntries(t)
 	for chosen := 1; chosen < 1<<len(shareKeys()); chosen++ {
 		var keys []shareKey
 		for i, key := range shareKeys() {
@@ -133,6 +128,17 @@ func (s *service) wantReadersTrue(t *testing.T) {
 	}
 }
 
+func (s *service) ledgerEntries(t *testing.T) []*ledger.Entry {
+	t.Helper()
+	var entries []*ledger.Entry
+	_, err := ledgercheck.Inspect(t.Context(), ledgercheck.Options{Visit: func(e ledgercheck.Entry) error {
+		entries = append(entries, e.Entry)
+		return nil
+	}}, s.path("ledger"))
+	succeeds(t, err)
+	return entries
+}
+
 func TestWhoCanReadFollowsTheSharesOnHardware(t *testing.T) {
 	tier.Check(t)
 	t.Parallel()
@@ -140,6 +146,7 @@ func TestWhoCanReadFollowsTheSharesOnHardware(t *testing.T) {
 	s.app = logapp.New()
 	s.on(allowedGuest(t))
 	s.write("member1_enc_pubk.pem", shareKeys()[0].public)
+	s.write("constitution.js", rulesThatReset())
 	s.launch(s.startCommand(), s.directories())
 	s.governed()
 	s.wantReadersText("once the service is open")

@@ -2,6 +2,7 @@ package govcmd
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"slices"
@@ -40,8 +41,8 @@ func newTakeShares(env *command.Env) *cobra.Command {
 		Long: `This is for a service in which the operator member holds a recovery share.
 
 If the first member of --as has no share, the command proposes one, and votes
-for it. It makes NAME_enc_privk.pem if the member has no encryption key. Once
-the proposal has passed, that member joins again with synod member activate.
+for it. It makes NAME_enc_privk.pem if the member has no encryption key. Under
+the rules of CCF or of an earlier release, that member has to activate again.
 
 When most members hold a share, run the command again. It then proposes to take
 the operator's share away, to set the recovery threshold to a majority of the
@@ -95,18 +96,17 @@ func (t *takeShares) nextStep(ctx context.Context, cl *client.Client) (actions [
 	if err != nil {
 		return nil, "", err
 	}
-	members, err := cl.Members(ctx)
+	state, err := margins.Read(ctx, cl.Governance)
 	if err != nil {
 		return nil, "", err
 	}
 	var listed []tally.Member
-	byID := map[synod.MemberID]client.MemberInfo{}
+	byID := map[synod.MemberID]margins.Member{}
 	participants := 0
-	for _, m := range members {
-		isActive := m.Status == string(tables.MemberActive)
-		listed = append(listed, tally.Member{ID: m.ID, Active: isActive, Data: m.Data, HasEncryptionKey: m.PublicEncryptionKey != ""})
+	for _, m := range state.Members {
+		listed = append(listed, m.Member)
 		byID[m.ID] = m
-		if isActive && m.RecoveryRole == string(tables.RecoveryParticipant) && !tables.IsOperator(m.Data) {
+		if m.Active && m.Role == tables.RecoveryParticipant && !tables.IsOperator(m.Data) {
 			participants++
 		}
 	}
@@ -115,46 +115,44 @@ func (t *takeShares) nextStep(ctx context.Context, cl *client.Client) (actions [
 	case len(handover.Operators) == 0:
 		return nil, "", errors.New("there is nothing to propose: no operator member holds a recovery share")
 	case slices.Contains(handover.Keyless, key.ID()):
-		err = t.confirmLossOfVote(ctx, cl, listed)
+		err = t.confirmLossOfVote(state)
 		if err != nil {
 			return nil, "", err
 		}
-		args := setAgain(key.CertificatePEM(), byID[key.ID()])
+		args := setAgain(key.CertificatePEM(), byID[key.ID()].Data)
 		args["encryption_pub_key"], err = t.ownEncryptionKey(key)
-		outcome = "to get your share, join again with synod member activate --as " + hint.Quote(t.as[0])
+		outcome = "you hold a recovery share"
+		if !state.Rules.KeepsVoters {
+			outcome = "to get your share, join again with synod member activate --as " + hint.Quote(t.as[0])
+		}
 		return []client.Action{{Name: "set_member", Args: args}}, outcome, err
 	case !handover.Ready:
 		return nil, "", hint.Add(errors.New("too few members hold a share to take the operator's away: more than half of them must"),
-			"each member without a share runs this command, and then synod member activate. synod member list shows who is missing")
+			"each member without a share runs this command. synod member list shows who is missing")
 	}
 	actions = []client.Action{setThreshold(margins.Fitting(participants))} // first, because the present one may count on the operator
 	for _, id := range handover.Operators {
-		actions = append(actions, client.Action{Name: "set_member", Args: setAgain(byID[id].Certificate, byID[id])})
+		actions = append(actions, client.Action{Name: "set_member", Args: setAgain(byID[id].Certificate, byID[id].Data)})
 	}
 	return append(actions, rekey), "only members get recovery shares from now on", nil
 }
 
 // confirmLossOfVote asks if the rules do not count a member between its proposal and its new activation. The other
 // members, or a single one, could then remove it.
-func (t *takeShares) confirmLossOfVote(ctx context.Context, cl *client.Client, members []tally.Member) error {
-	state, err := margins.Read(ctx, cl.Governance)
-	if err != nil {
-		return err
-	}
-	others := slices.DeleteFunc(slices.Clone(members), func(m tally.Member) bool { return tables.IsOperator(m.Data) })
-	if state.Rules.KeepsVoters || len(others) < 2 {
+func (t *takeShares) confirmLossOfVote(state margins.State) error {
+	if state.Rules.KeepsVoters || state.Margin().Voters < 2 {
 		return nil
 	}
 	command.Warn(t.env, "once the proposal has passed, the other members decide without you until you have activated again. "+
-		"In a managed network, new rules prevent that: first run synod constitution upgrade")
+		"New rules prevent that: first run synod constitution upgrade")
 	return command.ConfirmWarning(t.env, t.cmd, "Propose it anyway?")
 }
 
 // setAgain returns the arguments of a set_member that keeps a member's data, and gives it no encryption key.
-func setAgain(certificate string, m client.MemberInfo) map[string]any {
+func setAgain(certificate string, data json.RawMessage) map[string]any {
 	args := map[string]any{"cert": certificate}
-	if len(m.Data) > 0 && string(m.Data) != "null" {
-		args["member_data"] = m.Data
+	if len(data) > 0 && string(data) != "null" {
+		args["member_data"] = data
 	}
 	return args
 }
@@ -164,7 +162,7 @@ func setAgain(certificate string, m client.MemberInfo) map[string]any {
 func (t *takeShares) ownEncryptionKey(key *pemfile.Key) (string, error) {
 	private, err := key.Decrypter(t.encryptionKey)
 	if errors.Is(err, pemfile.ErrNoEncryptionKey) {
-		return t.makeEncryptionKey(key.Name)
+		return t.makeEncryptionKey(key)
 	}
 	if err != nil {
 		return "", err
@@ -173,17 +171,15 @@ func (t *takeShares) ownEncryptionKey(key *pemfile.Key) (string, error) {
 }
 
 // makeEncryptionKey writes the key without a passphrase only if the signing key is in the clear too.
-func (t *takeShares) makeEncryptionKey(name string) (public string, err error) {
-	files := keyfile.Locate(name)
+func (t *takeShares) makeEncryptionKey(key *pemfile.Key) (public string, err error) {
 	var protect func(string) (string, error)
-	_, unreadable := keyfile.ReadKey(files.Key)
-	if unreadable != nil {
+	if !key.IsInTheClear() {
 		protect, err = newProtection(t.env)
 	}
 	if err != nil {
 		return "", err
 	}
-	public, written, err := files.AddEncryptionKey(protect)
+	public, written, err := keyfile.Locate(key.Name).AddEncryptionKey(protect)
 	if err != nil {
 		return "", hint.Add(fmt.Errorf("make an encryption key: %w", err), "pass a private RSA key with --encryption-key")
 	}

@@ -132,7 +132,7 @@ func (f *thresholdFlag) review(c *cobra.Command, report margins.Report, setsActi
 		c.PrintErrln("note: " + advice)
 	}
 	if setsActiveMember {
-		command.Warn(f.env, "this is an active member already. The proposal replaces its data and its encryption key, and it cannot vote until it has activated again")
+		command.Warn(f.env, "this is an active member already. The proposal replaces its data and its encryption key")
 	}
 	if !setsActiveMember && len(report.Warnings) == len(report.Standing) { // the change makes no danger worse
 		return nil

@@ -90,7 +90,7 @@ func (s *survey) addTasks() {
 				continue
 			}
 			s.report.Waiting = append(s.report.Waiting, task{Kind: t.Kind, Member: who.Name, Proposal: t.Proposal, Text: t.Text, Command: s.commandOf(t, who), covers: t.Covers})
-			if t.Kind == todo.KindRules || t.Kind == todo.KindRemoval || t.Kind == todo.KindRemedy { // one proposal is enough
+			if t.Kind == todo.KindRules || t.Kind == todo.KindRemoval || t.Kind == todo.KindRemedy || t.Kind == todo.KindSealing { // one proposal is enough
 				break
 			}
 		}

@@ -110,12 +110,9 @@ func (c *change) setMember(args arguments) {
 	if i < 0 {
 		c.Members = append(c.Members, m)
 	} else {
-		// A member that is set again has to activate again.
 		was = c.Members[i]
 		m.Founder = was.Founder && !was.Active
-		if was.Active && c.Rules.KeepsVoters {
-			m.Founder = c.hasVote(was)
-		}
+		m.Active = was.Active && c.Rules.KeepsVoters
 		c.Members[i] = m
 	}
 	if c.Rules.RaisesThreshold {
@@ -123,10 +120,12 @@ func (c *change) setMember(args arguments) {
 	}
 }
 
-// followHolder takes a member who has got its first share, or has lost its share.
+// followHolder fits the threshold to a member who has been set.
 func (c *change) followHolder(was, is Member) {
 	left := c.count(Member.isParticipant)
 	switch {
+	case is.isParticipant() && !was.Active && c.Status == tables.ServiceOpen: // also if it was admitted before
+		c.addsHolder = true
 	case was.isParticipant() == is.isParticipant():
 	case was.isParticipant():
 		if c.refusal == "" && c.Threshold > max(left, 1) {

@@ -10,6 +10,7 @@ import (
 type Member struct {
 	tally.Member
 
+	Certificate string // PEM
 	// Role matters only with an encryption key. "" is a participant.
 	Role tables.RecoveryRole
 	// Founder is set for a first member. Some constitutions count it before it is active.
@@ -32,6 +33,8 @@ type State struct {
 	Threshold int // the number of shares that a recovery needs
 	Status    tables.ServiceStatus
 	Rules     rules.Rules
+	// OneShareChosen says that a vote has set the threshold to 1. It says nothing of another threshold.
+	OneShareChosen bool
 }
 
 // Margin says how many lost keys a service survives at one time.

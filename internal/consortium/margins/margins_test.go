@@ -292,3 +292,32 @@ func TestReadSaysWhatItAssumesOfFounders(t *testing.T) {
 		t.Error("got margins without a threshold")
 	}
 }
+
+// setAgain returns a state in which the member m0 has the certificate of an action.
+func setAgain(t *testing.T, letters string, threshold int, constitution string) (State, proposal) {
+	again := add(t, "m0", "")
+	s := stateOf(letters, threshold)
+	s.Rules = rules.Of(constitution)
+	s.Members[0].ID = identity.MemberIDOf(identity.CertsDER([]byte(argumentsOf(again).text("cert")))[0])
+	return s, proposal{again}
+}
+
+func TestARepeatedAdmissionStillRaisesTheThreshold(t *testing.T) {
+	s, again := setAgain(t, "ip", 1, constitutions.Default())
+	got := s.Report(again).After.Threshold
+	if got != 2 {
+		t.Errorf("got a threshold of %d, want 2", got)
+	}
+}
+
+func TestOnlyEarlierRulesSuspendAMemberWhoIsSetAgain(t *testing.T) {
+	for _, keepsVoters := range []bool{true, false} {
+		s, again := setAgain(t, "kp", 1, constitutions.Default())
+		s.Rules.KeepsVoters = s.Rules.KeepsVoters && keepsVoters
+		r := s.Report(again)
+		warns := strings.Contains(strings.Join(r.Warnings, " "), "m0 must join again")
+		if warns == keepsVoters || (r.Until == nil) != keepsVoters || r.After.Threshold != 2 {
+			t.Errorf("the rules keep voters: %t; got %+v", keepsVoters, r)
+		}
+	}
+}

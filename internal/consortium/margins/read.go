@@ -20,7 +20,7 @@ func memberOf(l govwire.Member) Member {
 	name := cmp.Or(displayname.OfJSON(l.Data, l.Certificate), words.ShortID(string(l.ID)))
 	return Member{
 		Member: tally.Member{ID: l.ID, Name: shownName(name), Active: l.Status == tables.MemberActive, Data: l.Data, HasEncryptionKey: l.EncryptionKey != ""},
-		Role:   l.Role,
+		Role:   l.Role, Certificate: l.Certificate,
 	}
 }
 
@@ -47,6 +47,7 @@ func Read(ctx context.Context, read tally.Reader) (State, error) {
 		return State{}, fmt.Errorf("cannot tell how many lost keys the network survives: %w", err)
 	}
 	s := State{Threshold: info.Threshold(), Status: info.Status, Rules: rules.Of(string(constitution))}
+	s.OneShareChosen = info.Configuration.OneShareChosen
 	for _, l := range members {
 		m := memberOf(l)
 		m.Founder = info.Status == tables.ServiceOpening

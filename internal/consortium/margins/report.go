@@ -37,6 +37,10 @@ func (s State) Report(actions []tables.ProposedAction) Report {
 	case len(actions) == 0:
 		r.Lines = append([]string{"The network " + r.Now.String()}, s.assumptions()...)
 		for _, w := range s.warnings() {
+			if s.isChosen(w) {
+				r.Lines = append(r.Lines, fmt.Sprintf("Members have chosen that each of the %d holders of a recovery share can open the private data alone.", r.Now.Participants))
+				continue
+			}
 			r.Warnings = append(r.Warnings, w.text)
 		}
 	case Concerns(actions):
@@ -149,12 +153,15 @@ func (s State) Thresholds() map[string]int {
 	found := map[string]int{}
 	for _, w := range s.warnings() {
 		remains := slices.ContainsFunc(fitted.warnings(), func(other warning) bool { return other.danger == w.danger })
-		if !remains && w.danger != operatorShare { // the operator's share has a task of its own
+		if !remains && !s.isChosen(w) && w.danger != operatorShare { // the operator's share has a task of its own
 			found[w.text] = fitted.Threshold
 		}
 	}
 	return found
 }
+
+// isChosen reports whether members have voted for the danger of the present state.
+func (s State) isChosen(w warning) bool { return w.danger == oneShare && s.OneShareChosen }
 
 // isStanding reports whether a change leaves the danger as it was. The gravest dangers never count as standing.
 func (w warning) isStanding(now, after Margin) bool {
@@ -222,6 +229,14 @@ func (c change) warningsSince(before State, r Report) (all []string) {
 	}
 	if r.Until != nil && r.Until.Recovery() < 0 && r.Now.Recovery() >= 0 {
 		all = append(all, "Until then, too few members are active to recover the service. Change one member at a time, and let it join at once.")
+	}
+	losesVote := func(m Member) bool {
+		i := before.index(string(m.ID))
+		return i >= 0 && before.Members[i].Active && !m.Active && c.hasVote(m)
+	}
+	if c.count(losesVote) > 0 && r.Now.Voters > 1 {
+		all = append(all, fmt.Sprintf("Under these rules, %s must join again after this change. Until then, the other members decide alone, "+
+			"and can remove a member without that vote. To prevent that, pass the new rules first.", c.names(losesVote)))
 	}
 	// An admission can stay open while others pass. Its threshold may then be lower than the present one.
 	if fitting := Fitting(r.After.Participants); c.Threshold < min(before.Threshold, fitting) {

@@ -265,3 +265,12 @@ func TestNobodyIsToldOfTwoPartiesUnlessADiskIsRuledOut(t *testing.T) {
 		}
 	}
 }
+
+func TestSummaryNamesEarlierDataThatFewerPartiesOpen(t *testing.T) {
+	l := consortium()
+	l.write(row(tables.ServiceConfiguration, "", tables.ServiceConfig{RecoveryThreshold: 3}), rekey("ann", "bo", "cy"))
+	got := l.Answer(FromLedger).Summary()
+	if !strings.HasPrefix(got, "3 parties together") || !strings.Contains(got, "2 parties together can open earlier data, up to transaction ") {
+		t.Errorf("got %q, want the present and the earlier number of parties", got)
+	}
+}

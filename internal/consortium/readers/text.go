@@ -114,10 +114,28 @@ func (a *Answer) sharesSummary() (text string, oneSuffices bool) {
 	if a.OneParty == Yes {
 		text += a.earlierForOneParty()
 	}
+	text += a.earlierForSeveral(fewest)
 	if a.OneParty == Unknown {
 		text += " It is unknown whether fewer can, with earlier shares."
 	}
 	return text, false
+}
+
+// earlierForSeveral names the most data that earlier shares open for several parties, but fewer than today's need.
+func (a *Answer) earlierForSeveral(today int) string {
+	var last synod.SeqNo
+	parties := 0
+	for _, s := range a.Shares {
+		size := len(s.Groups[0])
+		if size < today && (s.OpensUpTo > last || s.OpensUpTo == last && size < parties) {
+			last = s.OpensUpTo
+			parties = size
+		}
+	}
+	if parties < 2 {
+		return ""
+	}
+	return fmt.Sprintf(" %d parties together can open earlier data, up to transaction %d.", parties, last)
 }
 
 // earlierForOneParty names the most data that an earlier share opens alone, and its holders.

@@ -10,7 +10,7 @@ type Rules struct {
 	CountsFoundersForMembers bool
 
 	CountsFounders bool // the first members count before they are active; under Seats, only until the service opens
-	KeepsVoters    bool // a voter who is set again counts like a founder until it has activated again
+	KeepsVoters    bool // an active member who is set again stays active
 	Rejects        bool // a proposal that can no longer get a majority is rejected
 	ReplacesKeys   bool // set_member has the argument "replaces"
 	HasSeats       bool // it has the actions of seats/seats.js
@@ -34,7 +34,7 @@ func Of(text string) Rules {
 		CountsFoundersForMembers: strings.Contains(text, `voters.size + (proposed.some(changesWhoDecides) ? awaited : 0)`),
 
 		CountsFounders: strings.Contains(text, `if (inFavour * 2 > voters.size + awaited) return "Accepted";`),
-		KeepsVoters:    strings.Contains(text, `const keepsVote = !args.replaces && membersWhoCount().voters.has(id);`),
+		KeepsVoters:    strings.Contains(text, `const staysActive = isActive(id);`),
 		Rejects:        strings.Contains(text, `if (against > 0 && against * 2 >= voters.size + awaited) return "Rejected";`),
 		ReplacesKeys:   strings.Contains(text, `const old = given(args.replaces) ? replacedMember(args) : undefined;`),
 		HasSeats:       strings.Contains(text, `const SEATS = "synod.seats";`),

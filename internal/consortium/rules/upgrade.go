@@ -98,7 +98,7 @@ func changesBetween(old, next Rules, from string) []string {
 			"An operator that a later proposal adds or changes is hidden from the application.")
 	}
 	if next.KeepsVoters && !old.KeepsVoters {
-		changes = append(changes, "A member whom a proposal sets again, for example with an encryption key, still counts in every vote.")
+		changes = append(changes, "An active member whom a proposal sets again, for example with an encryption key, stays active and keeps its vote.")
 	}
 	if next.RaisesThreshold && !old.RaisesThreshold {
 		changes = append(changes, "When a new share holder joins, the recovery threshold rises to a majority of the holders. Each rise replaces the ledger secret.")

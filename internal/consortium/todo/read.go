@@ -34,6 +34,7 @@ func Read(ctx context.Context, read govwire.Reader, electorate *tally.Electorate
 		return in, err
 	}
 	in.Status = info.Status
+	in.FoundedSealing = info.FoundedSealing
 	in.Certificate = info.Certificate
 	return in, in.readProposals(ctx, read)
 }

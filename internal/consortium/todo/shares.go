@@ -25,7 +25,7 @@ type Handover struct {
 // HandoverOf returns the handover of a service with these members.
 func HandoverOf(members []tally.Member) (h Handover) {
 	holders := 0
-	joining := 0 // a member who gets a key has to join again
+	joining := 0 // they get a share when they activate
 	for _, m := range members {
 		switch {
 		case tables.IsOperator(m.Data) && m.HasEncryptionKey:
@@ -56,6 +56,7 @@ func (in *Input) withHandover(tasks []Task) []Task {
 	if in.Electorate.Rules.Voting == rules.Managed && !in.Electorate.Rules.KeepsVoters {
 		return tasks // the task for new rules comes first: under these, the first step suspends the member's vote
 	}
+	// No ledger shows whether the founder has chosen that share, so the tasks state it and leave the choice open.
 	const why = "The operator holds a recovery share of the private data. "
 	isProposed := func(id synod.MemberID) bool {
 		p := in.openProposal(func(body []byte) bool { return setsMember(body, id) })
@@ -68,9 +69,9 @@ func (in *Input) withHandover(tasks []Task) []Task {
 		return slices.Contains(in.voters(), m.ID) && !slices.Contains(h.Keyless, m.ID) && !slices.Contains(h.Operators, m.ID)
 	})
 	keyless := slices.DeleteFunc(slices.Clone(h.Keyless), isProposed)
-	first := Task{Kind: KindShares, Text: why + "Propose a share for yourself, so that members can take the operator's away", Command: "member take-shares"}
+	first := Task{Kind: KindShares, Text: why + "If members want to take it away, propose a share for yourself", Command: "member take-shares"}
 	first.Members = in.those(func(m Member) bool { return slices.Contains(keyless, m.ID) })
-	last := Task{Kind: KindShares, Text: why + "Propose to take it away", Command: first.Command}
+	last := Task{Kind: KindShares, Text: why + "If members want to hold all shares, propose to take it away", Command: first.Command}
 	if h.Ready && !isProposed(h.Operators[0]) {
 		last.Members = withKeys
 	}

@@ -11,6 +11,7 @@ import (
 	"synod/internal/consortium/removal"
 	"synod/internal/consortium/signing"
 	"synod/internal/consortium/tally"
+	"synod/internal/govwire"
 	"synod/internal/store/tables"
 )
 
@@ -32,6 +33,7 @@ const (
 	KindRemoval    Kind = "removal" // that a recovery has undone
 	KindRemedy     Kind = "remedy"  // for a warning
 	KindShares     Kind = "shares"  // to take them from the operator
+	KindSealing    Kind = "sealing" // to decide on sealed resume
 	// KindSilentKeeper needs no notification: after each election, all keepers are silent until their next report.
 	KindSilentKeeper Kind = "silent_keeper"
 )
@@ -58,9 +60,10 @@ type Task struct {
 // Input is what is known of a service. A part that is nil or empty adds no task.
 type Input struct {
 	// Members are those for whom tasks are listed.
-	Members    []Member
-	Electorate *tally.Electorate
-	Status     tables.ServiceStatus
+	Members        []Member
+	Electorate     *tally.Electorate
+	Status         tables.ServiceStatus
+	FoundedSealing *govwire.FoundedSealing
 	// Certificate is the service's, in PEM.
 	Certificate string
 	// Nodes has the IDs of the service's nodes. Read sets it only if a proposal names a node.
@@ -102,7 +105,7 @@ func List(in *Input) []Task {
 	tasks = append(tasks, in.recoveryTasks()...)
 	// A plain vote for the opening would skip the checks of a recovery, and all else can wait for its end.
 	if !in.IsRecovering() {
-		tasks = append(tasks, in.withHandover(in.withRepairs(in.votes()))...)
+		tasks = append(tasks, in.withSealing(in.withHandover(in.withRepairs(in.votes())))...)
 		tasks = append(tasks, in.newRules()...)
 		tasks = append(tasks, in.signatures()...)
 		tasks = append(tasks, in.keepers()...)

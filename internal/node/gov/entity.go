@@ -9,7 +9,7 @@ import (
 	"synod/internal/store/userkeys"
 )
 
-// addedMembers is the table in which the managed constitution lists the members who count only once they are active.
+// addedMembers is the table in which the managed constitution lists the members who are no founders.
 const addedMembers = tables.GovPrefix + "synod.added_members"
 
 // memberJSON is a member in the API's format.

@@ -118,6 +118,8 @@ var descriptions = map[string]string{
 	"ServiceInfo.certificate":                       "PEM",
 	"ServiceInfo.serviceData":                       "Any JSON value, null if there is none.",
 	"ServiceInfo.coseOnlySignatures":                "Only if members have ever chosen them. `chosen` is their present choice, and `inForce` says that the last signature is COSE-only.",
+	"ServiceInfo.foundedWithSealedResume":           "Only if the founding has allowed sealed resume, and no vote has set it since. Not in CCF.",
+	"ServiceConfiguration.oneShareChosen":           "A vote has chosen the recovery threshold of 1. Not in CCF.",
 	"JavascriptApp.endpoints":                       "By path.",
 	"JavascriptApp.endpoints.*":                     "By method.",
 	"JavascriptApp.modules":                         "With modules=true: source text by name. Left out above 8 MiB, or if one is not UTF-8: then get them one by one.",

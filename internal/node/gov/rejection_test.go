@@ -93,7 +93,7 @@ func TestOperatorCannotRejectAndInactiveFoundersStillCount(t *testing.T) {
 func TestProposalsThatALeavingVoterAffectsEnd(t *testing.T) {
 	ways := map[string]func(*member) args{
 		"remove_member":   func(m *member) args { return args{"member_id": m.id} },
-		"set_member":      func(m *member) args { return args{"cert": m.CertPEM} },
+		"set_member":      func(m *member) args { return args{"cert": m.CertPEM, "member_data": args{"is_operator": true}} },
 		"set_member_data": func(m *member) args { return args{"member_id": m.id, "member_data": args{"is_operator": true}} },
 	}
 	// The last voter leaves.
@@ -103,9 +103,6 @@ func TestProposalsThatALeavingVoterAffectsEnd(t *testing.T) {
 			p := newVoters(t, constitutions.Managed("let row, dropProposals, dropProposalsOf; // an own file's names"), 3, 1)
 			want := map[string]tables.ProposalState{}
 			for ballots, state := range cases {
-				if name == "set_member" && ballots == "-n-" { // that voter still counts, so the proposal can pass
-					state = tables.ProposalOpen
-				}
 				want[p.voteOnSomething(ballots)] = state
 			}
 			p.pass(action(t, name, leave(p.voters[2])))

@@ -28,6 +28,7 @@ type serviceJSON struct {
 	Configuration                        *configurationJSON   `json:"configuration,omitempty"`
 	COSEOnlySignatures                   *coseOnlyJSON        `json:"coseOnlySignatures,omitempty"`
 	CreationTransactionID                *synod.TxID          `json:"creationTransactionId,omitempty"`
+	FoundedSealing                       *foundedSealingJSON  `json:"foundedWithSealedResume,omitempty"` // not in CCF
 	PreviousServiceCreationTransactionID *synod.TxID          `json:"previousServiceCreationTransactionId,omitempty"`
 	RecoveryCount                        uint64               `json:"recoveryCount"`
 	ServiceData                          any                  `json:"serviceData"`
@@ -38,6 +39,7 @@ type serviceJSON struct {
 type configurationJSON struct {
 	MaximumNodeCertificateValidityDays    uint64 `json:"maximumNodeCertificateValidityDays"`
 	MaximumServiceCertificateValidityDays uint64 `json:"maximumServiceCertificateValidityDays"`
+	OneShareChosen                        bool   `json:"oneShareChosen,omitempty"` // not in CCF
 	RecentCOSEProposalsWindowSize         uint64 `json:"recentCoseProposalsWindowSize"`
 	RecoveryThreshold                     uint64 `json:"recoveryThreshold"`
 }
@@ -89,8 +91,10 @@ func (g *gov) serviceInfo(c *app.Context) error {
 			MaximumServiceCertificateValidityDays: orDefault(config.MaximumServiceCertificateValidityDays, tables.DefaultServiceCertDays),
 			RecentCOSEProposalsWindowSize:         orDefault(config.RecentCOSEProposalsWindowSize, tables.DefaultRecentProposalsWindow),
 			RecoveryThreshold:                     config.RecoveryThreshold,
+			OneShareChosen:                        config.RecoveryThreshold == 1 && isOneShareChosen(c.Tx()),
 		}
 	}
+	body.FoundedSealing = foundedSealing(c.Tx())
 	// Nodes take a row that they cannot read as false.
 	if choice, ok, err := tables.GetJSON[tables.SignatureChoice](c.Tx(), tables.LedgerSignatures, tables.UnitKey()); ok && err == nil {
 		body.COSEOnlySignatures = &coseOnlyJSON{Chosen: choice.COSEOnly, InForce: tree.LastIsCOSEOnly(c.Tx())}

@@ -32,6 +32,7 @@ const steps = new Map([
   ['succession', ['/recovery', 'Recovery']],
   ['members', ['/trust?sign-members', 'Review the members']],
   ['shares', ['/members', 'Take over the shares']],
+  ['sealing', ['/proposals/new?action=set_sealed_resume', 'Decide on sealed resume']],
   ['keeper', ['/recovery', 'Keepers']],
   ['silent_keeper', ['/recovery', 'Keepers']],
 ])

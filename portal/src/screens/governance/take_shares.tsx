@@ -47,7 +47,7 @@ export function TakeShares({ n, members, held, onDone }: Props) {
         <Notice tone="attention">
           <p>
             <b>The operator holds a recovery share of the private data.</b> Members can take it away once most of them
-            hold a share. A member who gets a share has to join again.
+            hold a share.
           </p>
           <div className="row">
             {usable.map(k => offer(`Propose a share for ${plain(k.label)}`, listed => giveShare(listed, k)))}
