@@ -112,6 +112,7 @@ type Caller struct {
 	ID     string          // hex user or member ID
 	Data   json.RawMessage // user_data or member_data; nil if none
 	Cert   []byte          // DER certificate
+	KeyID  string          // hex SHA-256 of the public key of a TLS client certificate; a renewal keeps it
 	JWT    *JWTIdentity
 	COSE   *COSEIdentity
 	AllOf  map[string]*Caller // by policy name

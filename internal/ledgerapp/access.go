@@ -85,6 +85,9 @@ func callerOf(c *app.Context) (u user, err error) {
 	}
 	assignedRoles := len(u.Roles)
 	u.Roles = holders.Usable(c.Tx(), id, u.Roles)
+	if c.Caller.JWT == nil {
+		u.Roles = holders.Usable(c.Tx(), c.Caller.KeyID, u.Roles)
+	}
 	switch {
 	case err != nil:
 		return u, err
@@ -92,8 +95,8 @@ func callerOf(c *app.Context) (u user, err error) {
 		return u, unauthenticated("A recovery has brought the user %s back, and members are voting on its removal.", id)
 	case len(u.Roles) == 0:
 		return u, unauthenticated("%s is no user of this ledger. Ask an administrator to give this ID a role.", id)
-	case c.Caller.JWT == nil && hasEnded(c.Tx(), id, c.Caller.Cert):
-		return u, unauthenticated("Members have removed or replaced the key of the user %s. Use the new key, or ask an administrator for a role.", id)
+	case c.Caller.JWT == nil && hasEnded(c.Tx(), id, c.Caller.KeyID):
+		return u, unauthenticated("Members or an administrator have removed or replaced the key of the user %s. Use the new key, or ask an administrator for a role.", id)
 	case c.Caller.JWT != nil && u.Tenant != "" && !strings.EqualFold(u.Tenant, tenant):
 		return u, unauthenticated("The token is of the tenant %.80q, and the user %s of another one.", tenant, id)
 	}

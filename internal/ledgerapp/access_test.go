@@ -1,8 +1,6 @@
 package ledgerapp
 
 import (
-	"crypto/x509"
-	"encoding/pem"
 	"net/url"
 	"strings"
 	"testing"
@@ -10,8 +8,9 @@ import (
 	"synod"
 	"synod/app"
 	"synod/app/apptest"
-	"synod/internal/base/sha256hex"
+	"synod/internal/base/holders"
 	"synod/internal/ledgerapp/wire"
+	"synod/internal/store/userkeys"
 )
 
 func TestEachRouteNeedsItsRole(t *testing.T) {
@@ -77,18 +76,43 @@ func TestCustomRoles(t *testing.T) {
 	f.admin.Delete("/roles" + v + "&roleName=sensor").Expect(204)
 }
 
-// endKey does what a node does when members remove the key of a user, under another of its certificates.
-func (f fixture) endKey(name string) {
+func (f fixture) keyOf(name string) (key string) {
 	f.Write(func(tx app.Tx) {
 		row, _ := tx.Get("public:ccf.gov.users.certs", []byte(f.ID(name)))
-		block, _ := pem.Decode(row)
-		cert, err := x509.ParseCertificate(block.Bytes)
-		if err != nil {
-			f.t.Error(err)
-			return
-		}
-		tx.Put("public:ccf.gov.synod.ended_keys", []byte(sha256hex.Sum(cert.RawSubjectPublicKeyInfo)), []byte("true"))
+		key = userkeys.KeyOf(row)
 	})
+	return key
+}
+
+// endKey does what a node does when members remove the key of a user, under another of its certificates.
+func (f fixture) endKey(name string) { f.govern(holders.EndedByMembers, f.keyOf(name), "1") }
+
+func TestAnAdministratorEndsAKeyOnlyOnRequest(t *testing.T) {
+	f := start(t, wire.Private)
+	another := "/ledgerUsers/" + strings.Repeat("ab", 32) + v // a second certificate of the reader's key
+	f.admin.Delete(another).Expect(204)
+	f.admin.With(wire.KeyHeader, "AB:CD").Delete(another).Expect(400)
+	f.As("writer").With(wire.KeyHeader, f.keyOf("reader")).Delete(another).Expect(403)
+	f.As("reader").Get("/collections" + v).Expect(200)
+	f.admin.With(wire.KeyHeader, f.keyOf("reader")).Delete(another).Expect(204)
+	f.As("reader").Get("/collections" + v).Expect(401)
+	f.admin.With(wire.KeyHeader, f.keyOf("admin")).Delete(another).ExpectError(409, wire.CodeConflict)
+}
+
+func TestAnEndedKeyIsNoSecondAdministrator(t *testing.T) {
+	for _, isKnown := range []bool{false, true} {
+		f := start(t, wire.Private)
+		own, guest := "/ledgerUsers/"+f.id("admin")+v, "/ledgerUsers/"+f.id("guest")+v
+		f.admin.Patch(guest, `{"assignedRoles":["Administrator"]}`).Expect(200)
+		if isKnown {
+			f.As("guest").Post("/transactions"+v, body{"contents": "a write shows the key"}).Expect(200)
+		}
+		f.endKey("guest")
+		f.admin.Delete(own).ExpectError(409, wire.CodeConflict)
+		f.admin.Patch(own, `{"assignedRoles":["Reader"]}`).ExpectError(409, wire.CodeConflict)
+		f.admin.Patch(guest, `{"assignedRoles":["Administrator"]}`).Expect(200)
+		f.admin.Delete(own).Expect(204)
+	}
 }
 
 func TestDeletingARoleLetsNoEndedKeyIn(t *testing.T) {

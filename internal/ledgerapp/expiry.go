@@ -1,6 +1,7 @@
 package ledgerapp
 
 import (
+	"cmp"
 	"crypto/x509"
 	"encoding/binary"
 	"encoding/json"
@@ -13,7 +14,8 @@ import (
 )
 
 // A ledger knows its users only by their IDs, so it would not know when a certificate ends. It therefore notes the
-// dates where it sees them: in an administrator's request that adds the user, and in the user's own writes.
+// dates where it sees them: in an administrator's request that adds the user, and in the user's own writes. It notes
+// the certificate's key with them. That may be an administrator's word, so it never decides who is let in.
 
 // validityMap has the dates of a user's certificate or token, by the user's ID.
 const validityMap = "private:synod.validity"
@@ -34,19 +36,21 @@ const (
 // validity is a value of validityMap. The zero value means that the dates are unknown.
 type validity struct {
 	flags      byte
-	begin, end int64 // seconds since 1970
+	begin, end int64  // seconds since 1970
+	key        string // of a certificate, as in app.Caller.KeyID; "" if it is unknown
 }
 
 func (v validity) encode() []byte {
 	value := binary.BigEndian.AppendUint64([]byte{v.flags}, uint64(v.begin)) //nolint:gosec // decodeValidity undoes it
-	return binary.BigEndian.AppendUint64(value, uint64(v.end))               //nolint:gosec // the same
+	value = binary.BigEndian.AppendUint64(value, uint64(v.end))              //nolint:gosec // the same
+	return append(value, v.key...)
 }
 
 func decodeValidity(value []byte) validity {
 	if len(value) < validitySize {
 		return validity{}
 	}
-	return validity{value[0], int64(binary.BigEndian.Uint64(value[1:])), int64(binary.BigEndian.Uint64(value[9:]))} //nolint:gosec // see encode
+	return validity{value[0], int64(binary.BigEndian.Uint64(value[1:])), int64(binary.BigEndian.Uint64(value[9:])), string(value[validitySize:])} //nolint:gosec // see encode
 }
 
 // validityOf causes no conflict, or the first concurrent appends of a user would have to run again.
@@ -63,7 +67,7 @@ func noteCaller(c *app.Context) {
 	if c.Caller.JWT != nil {
 		next = stored.withToken(c.Caller.JWT.Payload, c.Now())
 	} else {
-		next = stored.withCertificate(c.Caller.Cert)
+		next = stored.withCertificate(c.Caller)
 	}
 	if next != (validity{}) && c.Request.Header.Has(stepHeader) {
 		next.flags |= ships
@@ -77,15 +81,16 @@ func noteCaller(c *app.Context) {
 	}
 }
 
-func (v validity) withCertificate(der []byte) validity {
+func (v validity) withCertificate(caller *app.Caller) validity {
 	if v.flags&isSeen != 0 { // the ID is the certificate's digest, so the dates never change
+		v.key = caller.KeyID
 		return v
 	}
-	cert, err := x509.ParseCertificate(der)
+	cert, err := x509.ParseCertificate(caller.Cert)
 	if err != nil {
 		return v // the node has accepted the certificate, so this does not happen
 	}
-	return validity{isSeen, cert.NotBefore.Unix(), cert.NotAfter.Unix()}
+	return validity{isSeen, cert.NotBefore.Unix(), cert.NotAfter.Unix(), caller.KeyID}
 }
 
 // withToken follows the user's newest token. One that lasts no longer than the notice would be announced
@@ -106,7 +111,7 @@ func (v validity) withToken(payload []byte, now time.Time) validity {
 	case end-begin <= int64(expiry.Notice/time.Second):
 		return validity{}
 	}
-	return validity{isSeen | isToken | v.flags&ships, begin, end}
+	return validity{isSeen | isToken | v.flags&ships, begin, end, ""}
 }
 
 // lastSecond is the end of the year 9999. JSON has no later times.
@@ -119,7 +124,7 @@ type statedDates struct {
 	NotAfter  string `query:"notAfter,optional" json:"-"`
 }
 
-// note stores the dates, unless the node has seen the certificate itself.
+// note stores the dates and the key, unless the node has seen the certificate itself.
 func (in statedDates) note(c *app.Context, id string) error {
 	if in == (statedDates{}) {
 		return nil
@@ -130,8 +135,18 @@ func (in statedDates) note(c *app.Context, id string) error {
 		return synod.Errorf(400, synod.CodeInvalidQueryParameterValue,
 			"notBefore is %.40q, and notAfter %.40q. Give both dates of the user's certificate, as in 2030-01-31T12:00:00Z, or neither.", in.NotBefore, in.NotAfter)
 	}
-	if validityOf(c, id).flags&isSeen == 0 {
-		c.Tx().Put(validityMap, []byte(id), validity{0, begin.Unix(), end.Unix()}.encode())
+	key, err := statedKey(c)
+	if err != nil {
+		return err
+	}
+	stored := validityOf(c, id)
+	next := validity{0, begin.Unix(), end.Unix(), key}
+	if stored.flags&isSeen != 0 {
+		next = stored
+		next.key = cmp.Or(stored.key, key)
+	}
+	if next != stored {
+		c.Tx().Put(validityMap, []byte(id), next.encode())
 	}
 	return nil
 }

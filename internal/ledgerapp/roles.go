@@ -146,7 +146,7 @@ func deleteRole(c *app.Context, in roleName) (none app.None, err error) {
 	})
 	for _, u := range holders {
 		keepGivenAt(c.Tx(), u.id)
-		err = cmp.Or(err, assign(c.Tx(), u, slices.DeleteFunc(slices.Clone(u.Roles), func(name string) bool { return name == in.Name })))
+		err = cmp.Or(err, assign(c.Tx(), u.id, slices.DeleteFunc(slices.Clone(u.Roles), func(name string) bool { return name == in.Name })))
 	}
 	if in.Version < echoVersion {
 		c.Status(200)

@@ -5,6 +5,7 @@ import (
 
 	"synod"
 	"synod/app"
+	"synod/internal/base/holders"
 	"synod/internal/ledgerapp/wire"
 )
 
@@ -21,7 +22,7 @@ type ledger struct {
 // New returns the application for one node.
 func New() *app.App {
 	a := app.New("ledger").Describe("Ledger", "An append-only store with the API of Azure Confidential Ledger.", wire.APIVersion)
-	a.NameAccessTables(granted.Name(), assigned.Name(), roles.Name())
+	a.NameAccessTables(granted.Name(), assigned.Name(), roles.Name(), holders.EndedByAdministrators)
 	a.AnnounceExpiry(listCredentials)
 	// Ledgers keep these indexes. TestIndexesKeepTheirVersion fails if a function changes without its version.
 	l := &ledger{

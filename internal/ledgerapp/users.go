@@ -65,30 +65,17 @@ func eachUser(tx app.Tx, visit func(user) bool) (err error) {
 }
 
 // assign replaces the roles of a user.
-func assign(tx app.Tx, u user, names []string) error {
-	if u.administers() && !slices.Contains(names, wire.Administrator) {
-		last := true
-		err := eachUser(tx, func(other user) bool {
-			last = other.id == u.id || !other.administers()
-			return last
-		})
-		if err != nil {
-			return err
-		}
-		if last {
-			return synod.Errorf(409, wire.CodeConflict, "%s is the last administrator. Add another one first.", u.id)
-		}
-	}
+func assign(tx app.Tx, id string, names []string) error {
 	if len(names) == 0 {
-		tx.Delete(validityMap, []byte(u.id))
+		tx.Delete(validityMap, []byte(id))
 	}
-	if len(names) == 0 && tx.Has(givenMap, []byte(u.id)) {
-		tx.Delete(givenMap, []byte(u.id))
+	if len(names) == 0 && tx.Has(givenMap, []byte(id)) {
+		tx.Delete(givenMap, []byte(id))
 	}
-	if len(names) == 0 && !tx.Has(granted.Name(), []byte(u.id)) {
-		return assigned.Delete(tx, u.id)
+	if len(names) == 0 && !tx.Has(granted.Name(), []byte(id)) {
+		return assigned.Delete(tx, id)
 	}
-	return assigned.Put(tx, u.id, append([]string{}, names...))
+	return assigned.Put(tx, id, append([]string{}, names...))
 }
 
 var hexPairs = regexp.MustCompile(`(?i:[0-9a-f]{2}:){15}`)
@@ -158,8 +145,12 @@ func (f userForm) get(c *app.Context, in userPath) (wire.User, error) {
 		return wire.User{}, err
 	}
 	key := c.Request.Header.Get(wire.KeyHeader)
-	if len(u.Roles) == 0 || (key != "" && holders.EndedSince(c.Tx(), key, givenAt(c.Tx(), u.id))) {
+	if len(u.Roles) == 0 || hasEnded(c.Tx(), u.id, key) {
 		return wire.User{}, synod.Errorf(404, synod.CodeResourceNotFound, "%s is no user of this ledger.", u.id)
+	}
+	known := validityOf(c, u.id).key
+	if known != "" {
+		c.SetHeader(wire.KeyHeader, known)
 	}
 	return f.show(u), nil
 }
@@ -195,21 +186,41 @@ func (f userForm) set(c *app.Context, in userChange) (out wire.User, err error) 
 	if c.WithoutConflicts(func() { full = len(u.Roles) == 0 && assigned.Len(c.Tx()) >= usersMax }); full {
 		return out, synod.Errorf(400, wire.CodeCapacity, "The ledger has its maximum of %d users. Delete one first.", usersMax)
 	}
+	if !slices.Contains(names, wire.Administrator) {
+		err = keepAdministrator(c, []string{u.id}, "")
+	}
+	if err != nil {
+		return out, err
+	}
 	noteCaller(c)
 	err = in.note(c, u.id)
 	if err != nil {
 		return out, err
 	}
-	return f.show(user{id: u.id, Roles: names}), assign(c.Tx(), u, names)
+	return f.show(user{id: u.id, Roles: names}), assign(c.Tx(), u.id, names)
 }
 
-// deleteUser succeeds for an unknown user too, because SDKs repeat requests.
+// deleteUser succeeds for an unknown user too, because SDKs repeat requests. It ends a key only on request,
+// because Azure's clients renew a certificate by adding the new one and deleting the old one.
 func deleteUser(c *app.Context, in userPath) (app.None, error) {
 	u, err := userOf(c.Tx(), wire.SpellUserID(in.ID))
-	if err != nil || len(u.Roles) == 0 {
+	if err != nil {
 		return app.None{}, err
 	}
-	return app.None{}, assign(c.Tx(), u, nil)
+	key, err := statedKey(c)
+	switch {
+	case err != nil:
+		return app.None{}, err
+	case key != "":
+		return app.None{}, endKey(c, u, key)
+	case len(u.Roles) == 0:
+		return app.None{}, nil
+	}
+	err = keepAdministrator(c, []string{u.id}, "")
+	if err != nil {
+		return app.None{}, err
+	}
+	return app.None{}, assign(c.Tx(), u.id, nil)
 }
 
 // union appends a name that the list lacks.

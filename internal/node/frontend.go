@@ -29,7 +29,9 @@ func (n *Node) buildFrontend() error {
 	if application == nil {
 		application = js.NewApp(n.engine, appHost{n}, n.log.Logger)
 	}
-	government := gov.New(gov.Config{Engine: n.engine, Node: govNode{n}, Log: n.log.Logger, Now: time.Now, OnHardware: n.gate.OnHardware()})
+	government := gov.New(gov.Config{
+		Engine: n.engine, Node: govNode{n}, Log: n.log.Logger, Now: time.Now, OnHardware: n.gate.OnHardware(), OlderNodes: n.roster.Older,
+	})
 	always := func() bool { return true }
 	accepted := map[string][]*regexp.Regexp{}
 	unsecured := map[string]bool{}

@@ -37,9 +37,8 @@ var sharedRules = []struct {
 		example: "sha256hex.Sum(cert.RawSubjectPublicKeyInfo)",
 		except: []string{
 			"crypto/trusted/",
-			"crypto/attest/",     // the roots of AMD and Intel are no services
-			"ledgerapp/ended.go", // nor are users
-			"store/userkeys/",
+			"crypto/attest/",  // the roots of AMD and Intel are no services
+			"store/userkeys/", // nor are users
 		},
 	},
 	{

@@ -22,9 +22,13 @@ type List struct {
 	Members map[string]bool `json:"members"`
 	// Users has the fingerprint of each user's present certificate. So a replaced certificate counts as removed.
 	Users []string `json:"users,omitempty"`
+	// Keys has the SHA-256 of each user's key, by the fingerprint in Users.
+	Keys map[string]string `json:"keys,omitempty"`
 	// Ledger has the users of the ledger application, by ID.
 	Ledger map[string]LedgerUser `json:"ledger,omitempty"`
-	// Withheld says that Ledger is not the node's present list. A node shows that only to members and their keepers.
+	// Ended has the Ending of each key whose roles in the ledger have ended.
+	Ended map[string]int `json:"ended,omitempty"`
+	// Withheld says that Ledger and Ended are not the node's present ones. A node shows them only to members and their keepers.
 	Withheld bool `json:"withheld,omitempty"`
 	// Proposed has the members who have suspended a user in this recovery, by UserKey or RolesKey. The vote may be over.
 	Proposed map[string][]string `json:"proposed,omitempty"`
@@ -112,7 +116,8 @@ type Suspension struct {
 // UserKey returns the key of a user's row in tables.Suspensions.
 func UserKey(id string) string { return "user:" + id }
 
-// RolesKey returns the key of the row for a user of the ledger application.
+// RolesKey returns the key of the row for a user of the ledger application. The proposal that ends a key again
+// names that key as the user, so that its row suspends all certificates of the key.
 func RolesKey(id string) string { return "roles:" + id }
 
 // Reader is a transaction.
@@ -122,7 +127,6 @@ type Reader interface {
 
 // These repeat names of package tables, which applications do not import.
 const (
-	endedKeys   = "public:ccf.gov.synod.ended_keys"
 	suspensions = "public:synod.internal.suspensions"
 	proposals   = "public:ccf.gov.proposals_info"
 )

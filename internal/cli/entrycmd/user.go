@@ -19,6 +19,8 @@ import (
 	"synod/internal/consortium/todo"
 	"synod/internal/ledgerapp/entries"
 	"synod/internal/ledgerapp/wire"
+	"synod/internal/store/keyfile"
+	"synod/internal/store/userkeys"
 )
 
 const userHelp = `USER is the file of a certificate (.pem, .crt or .cer), or an ID: a certificate's
@@ -100,26 +102,51 @@ func newUserAdd(env *command.Env) *cobra.Command {
 
 func newUserRemove(env *command.Env) *cobra.Command {
 	c := &cobra.Command{
-		Use:     "remove USER",
-		Short:   "Remove a user from a ledger",
-		Long:    "The user's entries stay. The last administrator cannot be removed.\n\n" + userHelp,
+		Use:   "remove USER",
+		Short: "Remove a user from a ledger",
+		Long: `Ends the roles of the user's key, under each certificate that was made for it.
+With NAME_earlier_certs.pem, which a renewal has written, the renewed certificate
+beside that file keeps its roles. The user's entries stay. The last administrator
+cannot be removed.
+
+` + userHelp,
 		Example: "  synod entry user remove alice_cert.pem",
 		Args:    command.Args(cobra.ExactArgs(1)),
 	}
 	p, n, idOf := newPrinter(env, c), newAccess(env, c), addUserID(c)
+	keepKey := c.Flags().Bool("keep-key", false, "remove only this certificate, and leave other certificates of its key their roles")
 	c.RunE = func(cmd *cobra.Command, a []string) error {
-		id, _, err := idOf(a[0])
+		id, cert, err := idOf(a[0])
 		if err != nil {
 			return err
+		}
+		keepsKey := *keepKey
+		if cert != nil && !keepsKey {
+			keepsKey, err = isRenewed(a[0], cert)
+		}
+		if err != nil {
+			return command.Usagef(cmd, "%s is from a renewal, but the renewed certificate cannot be read: %v. "+
+				"To remove only the earlier certificate, add --keep-key. To remove the user, pass its present certificate", a[0], err)
 		}
 		l, err := n.connect(cmd)
 		if err != nil {
 			return err
 		}
 		defer l.Close()
-		user, err := l.RemoveUser(cmd.Context(), id)
+		removal, err := l.RemoveUser(cmd.Context(), id, cert, keepsKey)
+		if removal.Key != "" {
+			noteEnding(cmd.Context(), env, l, removal.Key)
+		}
 		if err != nil {
 			return adviseOnUsers(err)
+		}
+		user := removal.User
+		if len(user.AssignedRoles) == 0 {
+			return p.Line(user, "removed the other certificates of the key of %s: committed", oneLine(user.UserID, 256))
+		}
+		if removal.Key == "" && !keepsKey && wire.IsFingerprint(id) {
+			command.Warn(env, "other certificates of this key keep their roles. To end them too, "+
+				"run the command with the file of a certificate, once all nodes run Synod 0.7.0 or later")
 		}
 		noteRoles(cmd.Context(), env, l, user.UserID, user.AssignedRoles, nil)
 		return p.Line(user, "removed %s, who was %s: committed", oneLine(user.UserID, 256), showRoles(user.AssignedRoles))
@@ -127,11 +154,32 @@ func newUserRemove(env *command.Env) *cobra.Command {
 	return c
 }
 
+// isRenewed reports whether a file has earlier certificates, whose key is still in use. The last step of a shipper's
+// renewal removes such a file's certificate, and must not shut the shipper out.
+func isRenewed(file string, earlier *x509.Certificate) (bool, error) {
+	renewed := keyfile.RenewedOf(file)
+	if renewed == "" {
+		return false, nil
+	}
+	_, present, err := readUser(renewed)
+	return present != nil && userkeys.SameKey(earlier, present), err
+}
+
+const notRemembered = "this change is not remembered, so a restore could undo it unnoticed: %v"
+
+// noteEnding is noteRoles for a key that has ended.
+func noteEnding(ctx context.Context, env *command.Env, l *entries.Ledger, key string) {
+	err := env.State().SeeEnding(ctx, l.Fingerprint(), key)
+	if err != nil {
+		command.Warn(env, notRemembered, err)
+	}
+}
+
 // noteRoles is for an administrator who is also a member, whose approval of a restore must know what it has removed.
 func noteRoles(ctx context.Context, env *command.Env, l *entries.Ledger, id string, before, after []string) {
 	undone, err := env.State().SeeRoles(ctx, l.Fingerprint(), id, before, after)
 	if err != nil {
-		command.Warn(env, "this change is not remembered, so a restore could undo it unnoticed: %v", err)
+		command.Warn(env, notRemembered, err)
 	}
 	if len(undone) > 0 {
 		command.Warn(env, "you have seen the removal of %s, and your approval of a recovery would repeat it. To end that, run: synod %s",

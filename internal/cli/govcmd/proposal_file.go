@@ -172,7 +172,7 @@ var knownArguments = map[string][]string{
 	"approve_release":                    {"release", "allow", "disallow"},
 	"set_member":                         {"cert", "encryption_pub_key", "member_data", "recovery_role", "replaces"},
 	"set_user":                           {"cert", "user_data"},
-	"set_ledger_user":                    {"roles", "cert", "user_id", "tenant_id"},
+	"set_ledger_user":                    {"roles", "cert", "user_id", "tenant_id", "ends_key", "ending"},
 	"set_user_data":                      {"user_id", "user_data"},
 	"set_js_app":                         {"bundle", "disable_bytecode_cache"},
 	"set_js_runtime_options": {

@@ -24,6 +24,12 @@ func ledgerUserPath(cert *x509.Certificate) string {
 	return "/app/ledgerUsers/" + wire.Fingerprint(cert.Raw) + "?api-version=" + wire.APIVersion
 }
 
+func keyHeader(cert *x509.Certificate) http.Header {
+	header := http.Header{}
+	header.Set(wire.KeyHeader, userkeys.KeyID(cert))
+	return header
+}
+
 // dialAs returns a further client for the service, which shows a certificate for the key of name.
 func (h *handover) dialAs(name string, cert *x509.Certificate) (*client.Client, error) {
 	user, err := h.conn.Env().Keys().OpenUser(name)
@@ -45,11 +51,9 @@ func (h *handover) dialAs(name string, cert *x509.Certificate) (*client.Client, 
 }
 
 // ledgerRoles returns the roles of a certificate. There are none if it, or the caller's, is expired or unknown,
-// or if members have ended its key: a renewal would let that key in again.
+// or if its key has ended: a renewal would let that key in again.
 func ledgerRoles(ctx context.Context, caller *client.Client, cert *x509.Certificate) ([]string, error) {
-	header := http.Header{}
-	header.Set(wire.KeyHeader, userkeys.KeyID(cert))
-	resp, err := caller.Do(ctx, client.Request{Path: ledgerUserPath(cert), Header: header})
+	resp, err := caller.Do(ctx, client.Request{Path: ledgerUserPath(cert), Header: keyHeader(cert)})
 	if synod.HasStatus(err, http.StatusUnauthorized) || synod.HasStatus(err, http.StatusNotFound) {
 		return nil, nil
 	}
@@ -195,9 +199,15 @@ func (h *handover) moveAsAdministrator(ctx context.Context, old, next *x509.Cert
 		return err
 	}
 	withDates := ledgerUserPath(next) + "&" + wire.DatesOf(next).Encode()
-	requests := []client.Request{{Method: http.MethodPatch, Path: withDates, Header: http.Header{"Content-Type": {"application/json"}}, Body: body}}
+	add := client.Request{Method: http.MethodPatch, Path: withDates, Header: keyHeader(next), Body: body}
+	add.Header.Set("Content-Type", "application/json")
+	remove := client.Request{Method: http.MethodDelete, Path: ledgerUserPath(old)}
+	if !userkeys.SameKey(old, next) {
+		remove.Header = keyHeader(old) // which ends the key under its other certificates too
+	}
+	requests := []client.Request{add}
 	if !h.keepOld {
-		requests = append(requests, client.Request{Method: http.MethodDelete, Path: ledgerUserPath(old)})
+		requests = append(requests, remove)
 	}
 	for _, request := range requests {
 		resp, err := h.administrator.Do(ctx, request)

@@ -10,13 +10,15 @@ import (
 	"synod/client"
 	"synod/internal/cli/command"
 	"synod/internal/consortium/removal"
-	"synod/internal/govwire"
 	"synod/internal/member/keeper"
 )
 
 // afterDecision follows the committed ballot that has passed a proposal. The proposal is in force, so a failure is only a warning.
 func afterDecision(ctx context.Context, env *command.Env, cl *client.Client, body []byte, by synod.TxID) {
 	err := env.State().NoteDecided(ctx, cl, by, body)
+	if err == nil {
+		err = env.State().SeeAccessAfter(ctx, cl, by, body)
+	}
 	if err != nil {
 		command.Warn(env, "this decision is not remembered, so synod status may not notice if a recovery undoes it: %v", err)
 	}
@@ -35,22 +37,15 @@ func afterDecision(ctx context.Context, env *command.Env, cl *client.Client, bod
 
 // keepersBefore names the members whose keepers have last reported an earlier transaction, or none.
 func keepersBefore(ctx context.Context, cl *client.Client, tx synod.TxID) ([]string, error) {
-	members, err := govwire.ReadMembers(ctx, cl.Governance)
-	if err != nil || !slices.ContainsFunc(members, func(m govwire.Member) bool { return m.KeeperKey() != "" }) {
-		return nil, err
-	}
-	summary, err := keeper.Status(ctx, cl)
-	if err != nil {
-		return nil, err
-	}
+	keepers, err := keeper.OfMembers(ctx, cl, func(synod.MemberID) bool { return true })
 	var names []string
-	for _, k := range summary.Keepers {
-		if k.Key != "" && k.Holds.SeqNo < tx.SeqNo {
+	for _, k := range keepers {
+		if k.Holds.SeqNo < tx.SeqNo {
 			names = append(names, k.Name)
 		}
 	}
 	slices.Sort(names)
-	return names, nil
+	return names, err
 }
 
 // AfterSubmission follows a committed request that was signed elsewhere, and may have passed a proposal.

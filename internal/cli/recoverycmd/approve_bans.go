@@ -33,23 +33,23 @@ func (a *approveCommand) repeatBans(ctx context.Context, m *approver, err error)
 	if !ok || len(refusal.Repeat) == 0 {
 		return err
 	}
-	var proposal string
+	var vote candidate.Repetition
 	for _, signer := range a.signers { // they share one state, and so have the same bans
-		proposal, err = candidate.RepeatBans(ctx, a.client, client.NewMember(a.client, signer), refusal.Repeat)
+		vote, err = candidate.Repeat(ctx, a.client, []*client.Member{client.NewMember(a.client, signer)}, refusal.Repeat, false)
 		if err != nil {
 			return fmt.Errorf("%s, and the vote to repeat the ban has failed: %w", refusal.Message, err)
 		}
 		_, err = a.recordsOf(m.signer).Review(ctx, a.wanted(a.lost))
 		refusal, ok = errors.AsType[*signing.Error](err)
 		if err == nil {
-			a.say("the recovering service has repeated your bans, in proposal %s", command.ShortID(proposal))
+			a.say("the recovering service has repeated your bans, in proposal %s", command.ShortID(vote.Proposal))
 			return a.checkFor(ctx, m)
 		}
 		if !ok || len(refusal.Repeat) == 0 {
 			return err
 		}
 	}
-	return waitsForBans{refusal, proposal}
+	return waitsForBans{refusal, vote.Proposal}
 }
 
 // liftAdvice returns "" for a refusal that names no ban.

@@ -24,21 +24,21 @@ func (r *recoveryCheck) removeUsers(ctx context.Context, cl *client.Client, memb
 		return nil
 	}
 	members = slices.Concat(members[proposer:], members[:proposer])
-	id, err := candidate.RepeatRemovals(ctx, cl, members, again.Users, true)
+	vote, err := candidate.Repeat(ctx, cl, members, again.Users, true)
 	if err != nil {
 		return fmt.Errorf("propose to remove again the users who would return: %w", err)
 	}
-	if id == "" {
+	if vote.IsDone {
 		r.say("the users and roles whose removal you have seen are removed again")
 		return nil
 	}
 	var answer founding.Answer
 	_, err = cl.Get(ctx, "/node/founding?rows="+holders.Group, &answer)
 	if err == nil && answer.Holders.HasProposed(string(again.Proposer)) {
-		r.say("proposal %s removes these users and roles again. They are refused until it passes, you withdraw it, or a majority votes against it", command.ShortID(id))
+		r.say("proposal %s removes these users and roles again. They are refused until it passes, you withdraw it, or a majority votes against it", command.ShortID(vote.Proposal))
 		return nil
 	}
-	command.Warn(r.env, "proposal %s removes these users and roles again, but they may have access until it passes: ask the other members to vote now", command.ShortID(id))
+	command.Warn(r.env, "proposal %s removes these users and roles again, but they may have access until it passes: ask the other members to vote now", command.ShortID(vote.Proposal))
 	return nil
 }
 
@@ -50,14 +50,14 @@ func (r *recoveryCheck) removeAgain(ctx context.Context, cl *client.Client, memb
 	}
 	for _, a := range again.Members {
 		who := command.ShortID(fmt.Sprint(a.Args["member_id"]))
-		id, err := candidate.RepeatRemovals(ctx, cl, members, []majority.Action{a}, false)
+		vote, err := candidate.Repeat(ctx, cl, members, []majority.Action{a}, false)
 		switch {
 		case err != nil:
 			command.Warn(r.env, "the removed member %s is back, and the vote to remove it again has failed: %v. See synod status", who, err)
-		case id == "":
+		case vote.IsDone:
 			r.say("member %s is removed again. If a new key had replaced it, add that key with synod member add", who)
 		default:
-			r.say("proposal %s removes member %s again, and waits for the votes of other members", command.ShortID(id), who)
+			r.say("proposal %s removes member %s again, and waits for the votes of other members", command.ShortID(vote.Proposal), who)
 		}
 	}
 }

@@ -21,6 +21,8 @@ type Ban struct {
 	Value string `json:"value,omitempty"`
 	// Limit says what stays allowed, such as the lowest version.
 	Limit string `json:"limit,omitempty"`
+	// Key is that of a removed user, if no other user has kept it. The removal then covers its other certificates.
+	Key string `json:"key,omitempty"`
 	// Proposal is the one in which the member has voted for the ban, or "".
 	Proposal string `json:"proposal,omitempty"`
 	// Turn counts how often the ban was lifted or renewed. So the newer of two copies has the higher one.
@@ -62,7 +64,7 @@ func (b Ban) Name() string {
 		return "other-chips"
 	case banRole:
 		return b.Kind + ":" + b.Limit + ":" + b.Value
-	case banEvaluation, banGrace, banUnread, banRecovery, banMember, banUser:
+	case banEvaluation, banGrace, banUnread, banRecovery, banMember, banUser, banKey:
 		return b.Kind + ":" + b.Value
 	case banEndorsement, banFirmware, banFlag:
 		return strings.TrimSuffix(strings.ReplaceAll(b.Value, " ", ":")+":"+b.Limit, ":")
@@ -91,6 +93,8 @@ func (b Ban) String() string {
 		return "the code that proposal " + words.ShortID(b.Value) + " withdraws"
 	case banMember, banUser:
 		return fmt.Sprintf("the %s %.64q", b.Kind, b.Value)
+	case banKey:
+		return fmt.Sprintf("the key %.64q in the ledger", b.Value)
 	case banRole:
 		return fmt.Sprintf("the role %.300q of the ledger's user %.256q", b.Limit, b.Value)
 	case banRecovery:

@@ -212,7 +212,10 @@ func (b *Baseline) merge(bans []Ban) {
 			index[ban.subject()] = len(b.Bans)
 			b.Bans = append(b.Bans, ban)
 		case ban.Turn > b.Bans[i].Turn:
+			ban.Key = cmp.Or(ban.Key, b.Bans[i].Key)
 			b.Bans[i] = ban
+		default:
+			b.Bans[i].Key = cmp.Or(b.Bans[i].Key, ban.Key)
 		}
 	}
 }

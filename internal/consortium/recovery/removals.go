@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strconv"
 	"strings"
 
 	"synod"
@@ -13,6 +14,7 @@ import (
 	"synod/internal/crypto/identity"
 	"synod/internal/ledgerapp/wire"
 	"synod/internal/store/founding"
+	"synod/internal/store/userkeys"
 )
 
 // A removal is a Ban of one of these kinds. So it accumulates, is inherited and ends as any other ban does.
@@ -20,9 +22,22 @@ const (
 	banMember = "member"
 	banUser   = "user"
 	banRole   = "role" // Value is a user of the ledger application, and Limit one of holders.Implied
+	banKey    = "key"  // Value is a key whose roles in the ledger application have ended, and Limit its holders.Ending
 )
 
-func (b Ban) isRemoval() bool { return b.Kind == banMember || b.Kind == banUser || b.Kind == banRole }
+func (b Ban) isRemoval() bool { return b.Kind == banMember || b.Kind == banUser || b.isOfLedger() }
+
+func (b Ban) isOfLedger() bool { return b.Kind == banRole || b.Kind == banKey }
+
+func endingOf(key string, number int) Ban {
+	return Ban{Kind: banKey, Value: key, Limit: strconv.Itoa(number)}
+}
+
+// ending is for a ban of a key.
+func (b Ban) ending() int {
+	number, _ := strconv.Atoi(b.Limit) // endingOf has written it
+	return number
+}
 
 // Access is who has had access at a transaction. What the next list of the same history lacks is removed.
 type Access struct {
@@ -65,35 +80,88 @@ func (b *Baseline) SeeAccess(w *founding.Watch) {
 		next.Tables.Access = "unread" // so that the next visit asks again
 	}
 	if follows {
-		gone := rightsIn(was.Holders)
-		left := rightsIn(next.Holders)
-		maps.DeleteFunc(gone, func(right Ban, _ bool) bool { return left[right] })
-		b.ban(slices.SortedFunc(maps.Keys(gone), compareBans), "")
+		removals := removalsBetween(was.Holders, next.Holders)
+		b.ban(removals, "")
+		b.merge(removals) // a decision may have named a user before, without its key
 	}
 	b.Access = next
+}
+
+func removalsBetween(was, now *holders.List) []Ban {
+	var removals []Ban
+	left := rightsIn(now)
+	keysLeft := usersByKey(now)
+	for right := range rightsIn(was) {
+		if left[right] {
+			continue
+		}
+		key := was.Keys[right.Value]
+		if right.Kind == banUser && len(keysLeft[key]) == 0 {
+			right.Key = key
+		}
+		removals = append(removals, right)
+	}
+	for key, number := range now.Ended {
+		if number > was.Ended[key] {
+			removals = append(removals, endingOf(key, number))
+		}
+	}
+	slices.SortFunc(removals, compareBans)
+	return removals
+}
+
+func usersByKey(list *holders.List) map[string][]string {
+	users := map[string][]string{}
+	for _, user := range list.Users {
+		key := list.Keys[user]
+		if key != "" {
+			users[key] = append(users[key], user)
+		}
+	}
+	return users
 }
 
 // keepRoles fills in roles that a node has withheld. They are not removed, and the next whole list shows which are.
 func (a *Access) keepRoles(was *Access) {
 	list := *a.Holders
 	list.Ledger = was.Holders.Ledger
+	list.Ended = was.Holders.Ended
 	list.Withheld = was.Holders.Withheld || was.Tables.Access != a.Tables.Access
 	a.Holders = &list
 }
 
 // SeeRoles takes a change of a ledger's user that this device has made itself. It returns the removals that this undoes.
 func (b *Baseline) SeeRoles(id string, before, after []string) []Ban {
-	if b.Access != nil && b.Access.Holders != nil {
-		access, list := *b.Access, *b.Access.Holders
+	b.changeList(func(list *holders.List) {
 		list.Ledger = maps.Clone(list.Ledger)
 		put(&list.Ledger, id, holders.LedgerUser{Roles: after, Tenant: list.Ledger[id].Tenant})
-		access.Holders = &list
-		access.Tables.Access = "changed" // so that the next visit reads the list
-		b.Access = &access
-	}
+	})
 	kept := holders.Implied(after)
 	b.ban(slices.DeleteFunc(rolesOf(id, before), func(role Ban) bool { return slices.Contains(kept, role.Limit) }), "")
-	return b.removalsAmong(rightsIn(&holders.List{Ledger: map[string]holders.LedgerUser{id: {Roles: after}}}))
+	return b.undoneBy(&holders.List{Ledger: map[string]holders.LedgerUser{id: {Roles: after}}})
+}
+
+// SeeEnding takes the end of a key in the ledger that this device has caused itself.
+func (b *Baseline) SeeEnding(key string) {
+	number := 1
+	b.changeList(func(list *holders.List) {
+		number += list.Ended[key]
+		list.Ended = maps.Clone(list.Ended)
+		put(&list.Ended, key, number)
+	})
+	b.ban([]Ban{endingOf(key, number)}, "")
+}
+
+// changeList changes a copy of the last list of holders, if there is one.
+func (b *Baseline) changeList(change func(*holders.List)) {
+	if b.Access == nil || b.Access.Holders == nil {
+		return
+	}
+	access, list := *b.Access, *b.Access.Holders
+	change(&list)
+	access.Holders = &list
+	access.Tables.Access = "changed" // so that the next visit reads the list
+	b.Access = &access
 }
 
 // SeeDecision takes an action that has passed, and reports whether it removes a member or a user. The action may be
@@ -140,19 +208,23 @@ func (b *Baseline) Removals() []Ban {
 	return removals
 }
 
-func (b *Baseline) removalsAmong(rights map[Ban]bool) []Ban {
-	return slices.DeleteFunc(b.Removals(), func(r Ban) bool { return !rights[r.subject()] })
+// undoneBy returns the removals that some new rights undo. A new role is for one certificate, so its key stays ended.
+func (b *Baseline) undoneBy(added *holders.List) []Ban {
+	rights := rightsIn(added)
+	users := usersByKey(added)
+	return slices.DeleteFunc(b.Removals(), func(r Ban) bool { return !rights[r.subject()] && len(users[r.Key]) == 0 })
 }
 
 // ReadmittedBy returns the removals that some actions would undo.
 func (b *Baseline) ReadmittedBy(actions []majority.Action) []Ban {
-	added := &holders.List{Members: map[string]bool{}, Ledger: map[string]holders.LedgerUser{}}
+	added := &holders.List{Members: map[string]bool{}, Keys: map[string]string{}, Ledger: map[string]holders.LedgerUser{}}
 	for _, a := range actions {
 		id, _ := a.Args["user_id"].(string)
 		text, _ := a.Args["cert"].(string)
 		cert, err := identity.ParseCertPEM([]byte(text))
 		if err == nil {
 			id = string(identity.MemberIDOf(cert.Raw))
+			added.Keys[id] = userkeys.KeyID(cert)
 		}
 		switch a.Name {
 		case "set_member":
@@ -163,7 +235,7 @@ func (b *Baseline) ReadmittedBy(actions []majority.Action) []Ban {
 			added.Ledger[wire.SpellUserID(id)] = holders.LedgerUser{Roles: textsIn(a.Args["roles"])}
 		}
 	}
-	return b.removalsAmong(rightsIn(added))
+	return b.undoneBy(added)
 }
 
 func textsIn(value any) []string {
@@ -180,6 +252,8 @@ type Return struct {
 	Removals []Ban
 	// Action removes it again.
 	Action majority.Action
+
+	user string // the fingerprint of a user's certificate, which may be another one than the member has seen
 }
 
 // Returned returns who is back in the open service, as the member saw it last.
@@ -196,13 +270,30 @@ func (b *Baseline) Returned() []Return {
 
 func (b *Baseline) returnsIn(list *holders.List) []Return {
 	var returns []Return
-	for _, r := range b.removalsAmong(rightsIn(list)) {
-		last := len(returns) - 1
-		if last >= 0 && returns[last].key() == (Return{Removals: []Ban{r}}).key() {
-			returns[last].Removals = append(returns[last].Removals, r)
-			continue
+	index := map[string]int{}
+	add := func(removal Ban, user string) {
+		r := Return{Removals: []Ban{removal}, user: user}
+		i, isKnown := index[r.key()]
+		if isKnown {
+			returns[i].Removals = append(returns[i].Removals, removal)
+			return
 		}
-		returns = append(returns, Return{Removals: []Ban{r}})
+		index[r.key()] = len(returns)
+		returns = append(returns, r)
+	}
+	rights := rightsIn(list)
+	users := usersByKey(list)
+	for _, removal := range b.Removals() {
+		// Any user of the ledger may have the key.
+		isKeyBack := removal.Kind == banKey && len(list.Ledger) > 0 && list.Ended[removal.Value] < removal.ending()
+		if rights[removal.subject()] || isKeyBack {
+			add(removal, removal.Value)
+		}
+		for _, user := range users[removal.Key] {
+			if user != removal.Value {
+				add(removal, user)
+			}
+		}
 	}
 	for i, r := range returns {
 		returns[i].Action = b.actionFor(r, list)
@@ -214,10 +305,10 @@ func (b *Baseline) returnsIn(list *holders.List) []Return {
 func (r Return) key() string {
 	first := r.Removals[0]
 	switch first.Kind {
-	case banRole:
+	case banRole, banKey:
 		return holders.RolesKey(first.Value)
 	case banUser:
-		return holders.UserKey(first.Value)
+		return holders.UserKey(r.user)
 	}
 	return first.Name()
 }
@@ -225,8 +316,14 @@ func (r Return) key() string {
 // actionFor leaves a user only the roles that the member has seen it have. Otherwise a node could get a vote for any role.
 func (b *Baseline) actionFor(r Return, list *holders.List) majority.Action {
 	first := r.Removals[0]
-	if first.Kind != banRole {
-		return *action("remove_"+first.Kind, object{first.Kind + "_id": first.Value})
+	switch first.Kind {
+	case banMember:
+		return *action("remove_member", object{"member_id": first.Value})
+	case banUser:
+		return *action("remove_user", object{"user_id": r.user})
+	case banKey:
+		last := slices.MaxFunc(r.Removals, func(x, y Ban) int { return cmp.Compare(x.ending(), y.ending()) })
+		return *action("set_ledger_user", object{"user_id": first.Value, "roles": []string{}, "ends_key": first.Value, "ending": last.ending()})
 	}
 	user := list.Ledger[first.Value]
 	var seen holders.LedgerUser
@@ -254,8 +351,11 @@ func (r Return) roles() []string {
 // String says who it is.
 func (r Return) String() string {
 	first := r.Removals[0]
-	if first.Kind == banRole {
+	switch first.Kind {
+	case banRole:
 		first.Limit = strings.Join(holders.Without(r.roles(), nil), ", ")
+	case banUser:
+		first.Value = r.user
 	}
 	return first.String()
 }
@@ -324,7 +424,7 @@ func (r *review) mayBeUndone() []Ban {
 
 // doubtWithheld is for a member who has not shown its certificate, for example because it signs offline.
 func (r *review) doubtWithheld() {
-	roles := slices.DeleteFunc(r.mayBeUndone(), func(b Ban) bool { return b.Kind != banRole })
+	roles := slices.DeleteFunc(r.mayBeUndone(), func(b Ban) bool { return !b.isOfLedger() })
 	if len(roles) > 0 {
 		doubt := finding(Returns, "the node shows the ledger's users only to a member's key, so these removals may be undone: %s. "+
 			"Approve with your key at hand, or remove these roles again after the opening", List(roles))

@@ -79,3 +79,35 @@ func TestWithheldRolesAreNotRemoved(t *testing.T) {
 		t.Errorf("after the whole list: the removals %v, want that of gone", got)
 	}
 }
+
+func TestARemovedKeyReturnsUnderAnyCertificate(t *testing.T) {
+	user := func(certificate, key string) *holders.List {
+		return &holders.List{Users: []string{certificate}, Keys: map[string]string{certificate: key}}
+	}
+	ledger := func(ending int) *holders.List {
+		return &holders.List{Ledger: map[string]holders.LedgerUser{"u": {Roles: []string{"Reader"}}}, Ended: map[string]int{"k": ending}}
+	}
+	for name, test := range map[string]struct {
+		before, after, restored *holders.List
+		want                    string
+	}{
+		"an unseen renewal":       {user("first", "k"), &holders.List{}, user("second", "k"), "[{remove_user map[user_id:second]}]"},
+		"a replaced key":          {user("first", "k"), user("heir", "new"), user("second", "k"), "[{remove_user map[user_id:second]}]"},
+		"only a renewal":          {user("first", "k"), user("second", "k"), user("second", "k"), "[]"},
+		"another user":            {user("first", "k"), &holders.List{}, user("other", "new"), "[]"},
+		"the second ending":       {ledger(1), ledger(2), ledger(1), "[{set_ledger_user map[ending:2 ends_key:k roles:[] user_id:k]}]"},
+		"a backup with an ending": {ledger(0), ledger(1), ledger(1), "[]"},
+	} {
+		var b Baseline
+		b.SeeAccess(&founding.Watch{Holders: test.before})
+		b.SeeAccess(&founding.Watch{Holders: test.after})
+		var actions []any
+		for _, back := range b.returnsIn(test.restored) {
+			actions = append(actions, back.Action)
+		}
+		got := fmt.Sprint(actions)
+		if got != test.want {
+			t.Errorf("%s: got %s, want %s", name, got, test.want)
+		}
+	}
+}

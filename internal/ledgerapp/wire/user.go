@@ -26,9 +26,14 @@ const (
 	AssignedMap = holders.Assigned // by administrators: […]
 )
 
-// KeyHeader tells a ledger, which knows only fingerprints, the key of the user that a GET asks for: its SHA-256 in hex.
-// It is no parameter, because earlier releases refuse unknown ones.
-const KeyHeader = "x-synod-user-key"
+// These are no parameters, because earlier releases refuse unknown ones.
+const (
+	// KeyHeader tells a ledger, which knows only fingerprints, the key of a user: its SHA-256 in hex. A DELETE then
+	// ends that key. The response to a GET has the header if the ledger knows the key.
+	KeyHeader = "x-synod-user-key"
+	// RemovedHeader says that a DELETE has ended a key, and how many users it has taken off the list.
+	RemovedHeader = "x-synod-removed-users"
+)
 
 // BuiltInRole returns the usual spelling of a built-in role, whose case does not matter.
 func BuiltInRole(name string) (string, bool) {
@@ -52,11 +57,15 @@ func Fingerprint(der []byte) string {
 
 var (
 	fingerprint = regexp.MustCompile(`^(?i:[0-9a-f]{64}|[0-9a-f]{2}(:[0-9a-f]{2}){31})$`)
+	keyID       = regexp.MustCompile(`^[0-9a-f]{64}$`)
 	uuid        = regexp.MustCompile(`^(?i:[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12})$`)
 )
 
 // IsFingerprint reports whether an ID is that of a certificate, in any spelling.
 func IsFingerprint(id string) bool { return fingerprint.MatchString(id) }
+
+// IsKeyID reports whether a text is a value for KeyHeader.
+func IsKeyID(text string) bool { return keyID.MatchString(text) }
 
 // SpellUserID returns the one spelling of an ID, as constitutions/ledger does. Otherwise the removal of a user could miss it.
 func SpellUserID(id string) string {

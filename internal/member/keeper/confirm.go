@@ -50,7 +50,7 @@ func AwaitVote(ctx context.Context, cl *client.Client, proposal changes.Supporte
 	result := Confirmation{Missing: members}
 	for {
 		mayCome := true
-		keepers, err := keepersOf(ctx, cl, members)
+		keepers, err := OfMembers(ctx, cl, func(id synod.MemberID) bool { return slices.Contains(members, id) })
 		if err == nil {
 			result, mayCome = confirmationBy(keepers, voteDigest(proposal), deadline)
 		}
@@ -64,10 +64,11 @@ func AwaitVote(ctx context.Context, cl *client.Client, proposal changes.Supporte
 	}
 }
 
-// keepersOf asks for reports only if one of the members has a keeper, because a node of CCF has none to show.
-func keepersOf(ctx context.Context, cl *client.Client, members []synod.MemberID) ([]delegation.Keeper, error) {
+// OfMembers returns the keepers of the wanted members. It asks for reports only if one of them has a keeper,
+// because a node of CCF has none to show.
+func OfMembers(ctx context.Context, cl *client.Client, isWanted func(synod.MemberID) bool) ([]delegation.Keeper, error) {
 	all, err := govwire.ReadMembers(ctx, cl.Governance)
-	isKept := func(m govwire.Member) bool { return m.KeeperKey() != "" && slices.Contains(members, m.ID) }
+	isKept := func(m govwire.Member) bool { return m.KeeperKey() != "" && isWanted(m.ID) }
 	if err != nil || !slices.ContainsFunc(all, isKept) {
 		return nil, err
 	}
@@ -75,7 +76,7 @@ func keepersOf(ctx context.Context, cl *client.Client, members []synod.MemberID)
 	if err != nil {
 		return nil, err
 	}
-	return slices.DeleteFunc(summary.Keepers, func(k delegation.Keeper) bool { return k.Key == "" || !slices.Contains(members, k.Member) }), nil
+	return slices.DeleteFunc(summary.Keepers, func(k delegation.Keeper) bool { return k.Key == "" || !isWanted(k.Member) }), nil
 }
 
 // confirmationBy also reports whether a missing keeper may report again before the deadline.

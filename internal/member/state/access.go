@@ -10,6 +10,7 @@ import (
 	"synod/internal/consortium/recovery"
 	"synod/internal/consortium/removal"
 	"synod/internal/store/founding"
+	"synod/internal/store/tables"
 )
 
 // SeeAccess reads who has access, if an anchor's digests say that this has changed. Whoever has lost it is removed.
@@ -18,13 +19,18 @@ func (d Dir) SeeAccess(ctx context.Context, cl *client.Client, a *founding.Ancho
 	if err != nil || b.Access.IsOf(a) {
 		return err
 	}
+	return d.readAccess(ctx, cl, a.ServiceKey, a.Committed)
+}
+
+// readAccess reads who has access in a state that has a transaction.
+func (d Dir) readAccess(ctx context.Context, cl *client.Client, key string, from synod.TxID) error {
 	limited, cancel := withPartOfTime(ctx, patience)
 	defer cancel()
-	w, err := watchFrom(limited, cl, "/node/watch?rows="+holders.Group, a.Committed)
+	w, err := watchFrom(limited, cl, "/node/watch?rows="+holders.Group, from)
 	if err != nil {
 		return nil //nolint:nilerr // the next connection asks again
 	}
-	return d.update(ctx, a.ServiceKey, func(m *memory) {
+	return d.update(ctx, key, func(m *memory) {
 		withoutHolders(m.Removals.List, &m.Baseline) // the key may have inherited a list of 0.6.0
 		m.Baseline.SeeAccess(w)
 	})
@@ -41,15 +47,46 @@ func (v *Visit) seeAccess(ctx context.Context) error {
 
 // SeeRoles is recovery.Baseline.SeeRoles on a member's device. It returns the removals that the change has undone.
 func (d Dir) SeeRoles(ctx context.Context, key, id string, before, after []string) (undone []recovery.Ban, err error) {
+	err = d.updateAsMember(ctx, key, func(b *recovery.Baseline) { undone = b.SeeRoles(id, before, after) })
+	return undone, err
+}
+
+// SeeEnding is recovery.Baseline.SeeEnding on a member's device.
+func (d Dir) SeeEnding(ctx context.Context, key, userKey string) error {
+	return d.updateAsMember(ctx, key, func(b *recovery.Baseline) { b.SeeEnding(userKey) })
+}
+
+// updateAsMember passes over the devices of users.
+func (d Dir) updateAsMember(ctx context.Context, key string, change func(*recovery.Baseline)) error {
 	if d == "" {
-		return nil, nil
+		return nil
 	}
 	anchor, err := d.Anchor(key)
 	if err != nil || anchor == nil {
-		return nil, err
+		return err
 	}
-	err = d.UpdateBaseline(ctx, key, func(b *recovery.Baseline) { undone = b.SeeRoles(id, before, after) })
-	return undone, err
+	return d.UpdateBaseline(ctx, key, change)
+}
+
+// SeeAccessAfter follows a proposal that the member has decided. A proposal names a user by its ID, so only the list
+// shows which certificates and keys it has removed.
+func (d Dir) SeeAccessAfter(ctx context.Context, cl *client.Client, by synod.TxID, proposal []byte) error {
+	actions, _ := tables.ProposedActions(proposal) // a constitution may define another format
+	mayRemove := slices.ContainsFunc(actions, func(a tables.ProposedAction) bool {
+		return a.Name == "remove_user" || a.Name == "remove_member" || a.Name == "set_ledger_user"
+	})
+	if d == "" || !mayRemove {
+		return nil
+	}
+	key, err := keyOf(cl.ServiceCertificate())
+	if err != nil {
+		return err
+	}
+	b, err := d.Baseline(key)
+	if err != nil || b.Access == nil {
+		return err
+	}
+	return d.readAccess(ctx, cl, key, by)
 }
 
 // withoutHolders moves the removals of members and users from a list into a baseline.

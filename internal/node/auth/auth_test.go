@@ -26,6 +26,7 @@ import (
 	"synod/internal/node/auth"
 	"synod/internal/store/kv"
 	"synod/internal/store/tables"
+	"synod/internal/store/userkeys"
 )
 
 // now is the time of every request here.
@@ -244,7 +245,7 @@ func TestCertificatePoliciesAcceptOnlyTheirCallers(t *testing.T) {
 				if err != nil {
 					t.Fatal(err)
 				}
-				want := &app.Caller{Policy: tc.policy.Name(), ID: tc.who.ID(), Cert: tc.who.der}
+				want := &app.Caller{Policy: tc.policy.Name(), ID: tc.who.ID(), Cert: tc.who.der, KeyID: userkeys.KeyOf([]byte(tc.who.pem()))}
 				if tc.data != "" {
 					want.Data = json.RawMessage(tc.data)
 				}

@@ -48,6 +48,7 @@ type certificate struct {
 	der       []byte
 	id        string // hex SHA-256 of der
 	key       []byte // id, as a key of the tables
+	keyID     string // of its public key
 	notBefore int64  // seconds since the epoch, first valid
 	notAfter  int64  // seconds since the epoch, last valid
 }
@@ -64,7 +65,7 @@ func (c *Cache) certificate(der []byte) (*certificate, error) {
 	sum := sha256.Sum256(der)
 	id := hex.EncodeToString(sum[:])
 	e := &certificate{
-		der: bytes.Clone(der), id: id, key: []byte(id),
+		der: bytes.Clone(der), id: id, key: []byte(id), keyID: userkeys.KeyID(cert),
 		notBefore: cert.NotBefore.Unix(), notAfter: cert.NotAfter.Unix(),
 	}
 	c.cert.Store(e)

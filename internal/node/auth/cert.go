@@ -19,12 +19,7 @@ func (a *attempt) userCert() (*app.Caller, *refusal, error) {
 	if no != nil {
 		return nil, no, nil
 	}
-	id, hasPassedOn := userkeys.IDOf(a.tx, cert.key)
-	row, isUser := a.tx.Get(tables.UserCerts, id)
-	if !isUser || (hasPassedOn && !slices.Contains(a.cache.fingerprints(row), cert.id)) {
-		return nil, refuse("Could not find matching user certificate"), nil
-	}
-	return a.withData("user_cert", cert.id, cert.key, cert.der, userData)
+	return a.asUser(&app.Caller{Policy: "user_cert", ID: cert.id, Cert: cert.der, KeyID: cert.keyID}, cert.key)
 }
 
 // memberCert accepts the certificate of a member. Its dates are not checked.
@@ -36,7 +31,7 @@ func (a *attempt) memberCert() (*app.Caller, *refusal, error) {
 	if !a.tx.Has(tables.MemberCerts, cert.key) {
 		return nil, refuse("Could not find matching member certificate"), nil
 	}
-	return a.withData("member_cert", cert.id, cert.key, cert.der, memberData)
+	return a.withData(&app.Caller{Policy: "member_cert", ID: cert.id, Cert: cert.der, KeyID: cert.keyID}, cert.key, memberData)
 }
 
 // anyCert accepts any certificate that is within its dates.
@@ -48,7 +43,7 @@ func (a *attempt) anyCert() (*app.Caller, *refusal, error) {
 	if no != nil {
 		return nil, no, nil
 	}
-	return &app.Caller{Policy: "any_cert", Cert: cert.der}, nil, nil
+	return &app.Caller{Policy: "any_cert", Cert: cert.der, KeyID: cert.keyID}, nil, nil
 }
 
 func (a *attempt) clientCert(missing string) (*certificate, *refusal) {
@@ -91,22 +86,28 @@ func (a *attempt) isSuspended(name string) bool {
 	return len(holders.InForce(a.tx, holders.UserKey(name))) > 0
 }
 
-// withData returns a user or member as a caller, with its data from governance. id is the certificate's
-// fingerprint, and key is id as bytes. A user may have got its ID from an earlier certificate.
-func (a *attempt) withData(policy, id string, key, der []byte, src dataSource) (*app.Caller, *refusal, error) {
-	if src == userData {
-		isSuspended := a.isSuspended(id)
-		first, hasPassedOn := userkeys.IDOf(a.tx, key)
-		if hasPassedOn {
-			id, key = string(first), first
-			row, _ := a.tx.Get(tables.UserCerts, key)
-			isSuspended = a.isSuspended(id) || slices.ContainsFunc(a.cache.fingerprints(row), a.isSuspended)
-		}
-		if isSuspended {
-			return nil, refuse("A recovery has brought this user back, and members are voting on its removal"), nil
-		}
+// asUser accepts a caller whose ID is the fingerprint of a user's certificate. key is that ID as bytes.
+// The user may have got its ID from an earlier certificate.
+func (a *attempt) asUser(caller *app.Caller, key []byte) (*app.Caller, *refusal, error) {
+	id, hasPassedOn := userkeys.IDOf(a.tx, key)
+	row, isUser := a.tx.Get(tables.UserCerts, id)
+	var admitted []string
+	if hasPassedOn {
+		admitted = a.cache.fingerprints(row)
+		isUser = slices.Contains(admitted, caller.ID)
+		caller.ID = string(id)
 	}
-	caller := &app.Caller{Policy: policy, ID: id, Cert: der}
+	switch {
+	case !isUser:
+		return nil, refuse("Could not find matching user certificate"), nil
+	case a.isSuspended(caller.ID) || slices.ContainsFunc(admitted, a.isSuspended):
+		return nil, refuse("A recovery has brought this user back, and members are voting on its removal"), nil
+	}
+	return a.withData(caller, id, userData)
+}
+
+// withData gives a user or member its data from governance. key is the caller's ID as bytes.
+func (a *attempt) withData(caller *app.Caller, key []byte, src dataSource) (*app.Caller, *refusal, error) {
 	if row, ok := a.tx.Get(src.table, key); ok {
 		data, err := a.cache.data(src.table, src.field, row)
 		if err != nil {

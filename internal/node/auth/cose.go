@@ -270,11 +270,11 @@ func (a *attempt) verifyKeeper(m *cose.Message, member *ecdsa.PublicKey) *refusa
 
 func (a *attempt) signer(policy string, m *cose.Message, id *app.COSEIdentity, der []byte, src dataSource) (*app.Caller, *refusal, error) {
 	id.Content, id.Envelope, id.Signature = m.Payload, a.c.Request.Body, m.Signature
-	caller, no, err := a.withData(policy, string(m.KID), m.KID, der, src)
-	if caller != nil {
-		caller.COSE = id
+	caller := &app.Caller{Policy: policy, ID: string(m.KID), Cert: der, COSE: id}
+	if src == userData {
+		return a.asUser(caller, m.KID)
 	}
-	return caller, no, err
+	return a.withData(caller, m.KID, src)
 }
 
 func refuseCOSE(format string, args ...any) *refusal {

@@ -36,6 +36,7 @@ type Roster struct {
 	seats        map[string]bool         // guarded by mu: their names
 	statedBy     synod.NodeID            // guarded by mu: the founder, while its intended voters are awaited
 	limits       map[synod.NodeID]int64  // guarded by mu: for the state, as other nodes have reported them
+	older        map[synod.NodeID]bool   // guarded by mu: the nodes whose reports are those of 0.6.0
 	ownQuota     consensus.Quota         // guarded by mu
 
 	Voters atomic.Pointer[pb.ConfState]         // raft's committed configuration
@@ -50,7 +51,7 @@ func NewRoster() *Roster {
 	return &Roster{
 		nodes: map[synod.NodeID]tables.NodeInfo{}, names: map[uint64]synod.NodeID{}, begun: map[synod.NodeID]synod.SeqNo{},
 		readers: map[synod.NodeID]bool{}, unknownNodes: map[synod.NodeID]unknownNode{}, told: map[synod.NodeID]string{},
-		seats: map[string]bool{}, limits: map[synod.NodeID]int64{},
+		seats: map[string]bool{}, limits: map[synod.NodeID]int64{}, older: map[synod.NodeID]bool{},
 	}
 }
 
@@ -109,6 +110,7 @@ func (r *Roster) ApplyNodes(w kv.MapWrites) (removed []synod.NodeID, err error) 
 		removed = append(removed, id)
 		delete(r.nodes, id)
 		delete(r.limits, id)
+		delete(r.older, id)
 	}
 	r.updateWanted()
 	return removed, err

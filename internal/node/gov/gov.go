@@ -55,6 +55,8 @@ type Config struct {
 	Now func() time.Time
 	// OnHardware makes a new constitution end all open proposals; see DropOpen.
 	OnHardware bool
+	// OlderNodes returns the trusted nodes that are known to run release 0.6.0. It may be nil.
+	OlderNodes func() []synod.NodeID
 	// Wrote is only for a replay. It reports whether the replayed transaction has written a table.
 	Wrote func(table string) bool
 }
@@ -68,6 +70,7 @@ type gov struct {
 	app    *app.App
 
 	onHardware bool
+	olderNodes func() []synod.NodeID
 	wrote      func(table string) bool
 	reports    reports
 }
@@ -90,6 +93,7 @@ type handler func(c *app.Context) error
 // are hidden from that of the front end.
 func New(cfg Config) *app.App {
 	g := &gov{engine: cfg.Engine, node: cfg.Node, log: cfg.Log, now: cfg.Now, onHardware: cfg.OnHardware, wrote: cfg.Wrote, app: app.New("gov")}
+	g.olderNodes = cfg.OlderNodes
 	g.app.Describe("CCF Governance API",
 		"This API is used to submit and query proposals which affect CCF's public governance tables.", "4.9.0")
 

@@ -21,14 +21,17 @@ func Holders(tx app.Tx, caller []byte) (*holders.List, error) {
 		return nil, err
 	}
 	all, _ := readSuspensions(tx) // an unreadable row suspends nobody
-	list := &holders.List{Members: voters(tx), Proposed: map[string][]string{}}
+	list := &holders.List{Members: voters(tx), Keys: map[string]string{}, Proposed: map[string][]string{}}
 	hasLedgerUsers := tx.Len(holders.Granted)+tx.Len(holders.Assigned) > 0
 	list.Withheld = hasLedgerUsers && !isMemberOrKeeper(tx, caller)
-	if !list.Withheld {
+	if hasLedgerUsers && !list.Withheld {
 		list.Ledger = ledgerUsers(tx)
+		list.Ended = endedKeys(tx)
 	}
 	tx.ForEach(tables.UserCerts, func(id, row []byte) bool {
-		list.Users = append(list.Users, userkeys.Fingerprint(string(id), row))
+		fingerprint := userkeys.Fingerprint(string(id), row)
+		list.Users = append(list.Users, fingerprint)
+		list.Keys[fingerprint] = userkeys.KeyOf(row)
 		return true
 	})
 	for key, row := range all {
@@ -77,4 +80,15 @@ func ledgerUsers(tx app.Tx) map[string]holders.LedgerUser {
 		})
 	}
 	return users
+}
+
+func endedKeys(tx app.Tx) map[string]int {
+	ended := map[string]int{}
+	for _, table := range holders.EndedTables {
+		tx.ForEach(table, func(key, _ []byte) bool {
+			ended[string(key)] = holders.Ending(tx, string(key))
+			return true
+		})
+	}
+	return ended
 }

@@ -1,6 +1,8 @@
 package gov
 
 import (
+	"fmt"
+
 	"synod"
 	"synod/app"
 	"synod/internal/store/tables"
@@ -13,6 +15,9 @@ func (g *gov) guardUsers(tx app.Tx, p *proposal) (after func() error, err error)
 	moves := &userkeys.Moves{}
 	if g.takesStep(tables.UserIDs) || tx.Len(tables.UserIDs) > 0 {
 		moves, err = userkeys.PlanMoves(tx, p.body)
+	}
+	if err == nil && moves.PassesOn() {
+		err = g.checkNodesKeepIDs()
 	}
 	if err != nil {
 		return nil, errUsers(err)
@@ -29,6 +34,19 @@ func (g *gov) guardUsers(tx app.Tx, p *proposal) (after func() error, err error)
 		endings.Finish(tx)
 		return nil
 	}, nil
+}
+
+// checkNodesKeepIDs refuses to pass an ID on while a node would still accept the replaced certificate. A node that is
+// down does not count, because the replacement of a stolen key must not wait for it.
+func (g *gov) checkNodesKeepIDs() error {
+	if g.olderNodes == nil {
+		return nil
+	}
+	older := g.olderNodes()
+	if len(older) == 0 {
+		return nil
+	}
+	return fmt.Errorf("a user keeps its ID only if all nodes run Synod 0.7.0 or later: first upgrade or retire node %s", string(older[0]))
 }
 
 // checkUsers refuses a new proposal that would otherwise fail with its last vote.

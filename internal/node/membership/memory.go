@@ -19,20 +19,28 @@ import (
 const (
 	// memoryReport begins a message with the sender's limit for the state. No message of raft begins with a zero.
 	memoryReport = "\x00\x02"
+	// limitSize is the length of that limit. Since 0.7.0, keepsUserIDs follows it.
+	limitSize = 8
+	// keepsUserIDs says that the sender refuses a user's certificate once another one has got its ID.
+	keepsUserIDs = 1
 	// reportedMax bounds a reported limit, so that no sum overflows.
 	reportedMax = 1 << 60
 	// warnEvery is the least time between two equal warnings about memory.
 	warnEvery = time.Minute
 )
 
-func (p *Peers) reportMemory(to synod.NodeID) {
-	p.Links.Send(to, binary.LittleEndian.AppendUint64([]byte(memoryReport), uint64(p.StateLimit))) //nolint:gosec // a limit is positive
+func (p *Peers) reportMemory(to synod.NodeID) { p.Links.Send(to, p.report()) }
+
+func (p *Peers) report() []byte {
+	report := binary.LittleEndian.AppendUint64([]byte(memoryReport), uint64(p.StateLimit)) //nolint:gosec // a limit is positive
+	return append(report, keepsUserIDs)
 }
 
 // receiveMemory takes the content of a report. A later release may add to its end.
 func (p *Peers) receiveMemory(from synod.NodeID, b []byte) {
-	if len(b) >= 8 {
+	if len(b) >= limitSize {
 		p.Roster.NoteLimit(from, int64(min(binary.LittleEndian.Uint64(b), reportedMax)))
+		p.Roster.NoteOlder(from, len(b) == limitSize)
 	}
 }
 

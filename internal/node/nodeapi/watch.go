@@ -46,7 +46,8 @@ func (n *API) watch(c *app.Context) (*founding.Watch, error) {
 		if err == nil && rows != "" {
 			addRows(w, state, rows)
 		}
-		if err == nil && rows == holders.Group && state.Len(holders.Assigned)+state.Len(tables.UserCerts) <= holdersMax {
+		listed := state.Len(holders.Assigned) + state.Len(holders.EndedByAdministrators) + state.Len(tables.UserCerts)
+		if err == nil && rows == holders.Group && listed <= holdersMax {
 			w.Holders, err = gov.Holders(state, callerOf(c))
 		}
 		state.Release()

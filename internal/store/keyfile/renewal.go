@@ -50,6 +50,16 @@ func UserCertificate(name string) string {
 	return files.Certificate
 }
 
+// RenewedOf returns the file with the certificate that has followed those in a file of earlier ones. It returns ""
+// for any other file.
+func RenewedOf(file string) string {
+	name, isEarlier := strings.CutSuffix(file, earlierSuffix)
+	if !isEarlier {
+		return ""
+	}
+	return UserCertificate(name)
+}
+
 func exists(file string) bool {
 	_, err := os.Stat(file)
 	return !errors.Is(err, fs.ErrNotExist)

@@ -46,7 +46,7 @@ const addedTables = "\n## Tables of the managed constitution and of ledgers\n\n"
 	"The first two tables belong to the [managed constitution](../govern/constitutions.md#the-managed-constitution). The others exist only in a [ledger](../ledger/api.md).\n\n" +
 	"| Table | Holds |\n" +
 	"|---|---|\n" +
-	"| `public:ccf.gov.synod.added_members` | the members that count only once they are active, because a proposal has added them |\n" +
+	"| `public:ccf.gov.synod.added_members` | the members that a proposal has added. All others are the first members |\n" +
 	"| `public:ccf.gov.synod.setup` | `true` once the first application, or the first settings of a ledger, are installed. Under the key `sealed_resume`: `true` once the founders' choice of sealed resume is in force |\n" +
 	"| `public:ccf.gov.synod.ledger_type` | whether the ledger is public or private |\n" +
 	"| `public:ccf.gov.synod.ledger_issuers` | the accepted audiences of tokens, by issuer |\n" +
@@ -58,8 +58,9 @@ const addedTables = "\n## Tables of the managed constitution and of ledgers\n\n"
 	"| `private:synod.record` | the record of the newest entry. Earlier records are only in the ledger's files |\n" +
 	"| `private:synod.tags` | the tags that each collection uses |\n" +
 	"| `private:synod.sources` | the state of each source of entries |\n" +
+	"| `public:confidentialledger.ended_keys` | the keys that administrators have ended, as in `public:ccf.gov.synod.ended_keys` |\n" +
 	"| `private:synod.roles_given` | when a user got its roles, if one of them was deleted since |\n" +
-	"| `private:synod.validity` | the dates of each user's certificate or token |\n"
+	"| `private:synod.validity` | the dates of each user's certificate or token, and the certificate's key |\n"
 
 // TestReferenceMatchesTheTables keeps docs/reference/tables.md equal to the names and types
 // of this package.

@@ -85,6 +85,15 @@ func Fingerprint(id string, row []byte) string {
 	return sha256hex.Sum(block.Bytes)
 }
 
+// KeyOf returns the KeyID of a row of tables.UserCerts, or "".
+func KeyOf(row []byte) string {
+	cert, err := identity.ParseCertPEM(row)
+	if err != nil {
+		return ""
+	}
+	return KeyID(cert)
+}
+
 // Signer returns the certificate, in PEM, of the user who has a certificate with a fingerprint.
 func Signer(tx tables.Reader, fingerprint []byte) ([]byte, bool) {
 	id, hasPassedOn := IDOf(tx, fingerprint)

@@ -68,6 +68,9 @@ func PlanMoves(tx tables.Reader, proposal []byte) (*Moves, error) {
 	return m, nil
 }
 
+// PassesOn reports whether the proposal gives a user's ID to another certificate.
+func (m *Moves) PassesOn() bool { return len(m.passedOn) > 0 }
+
 // isNamedOtherwise reports whether a remove_user names a user by a later certificate.
 func isNamedOtherwise(tx tables.Reader, actions []action, id string) bool {
 	return slices.ContainsFunc(actions, func(a action) bool {

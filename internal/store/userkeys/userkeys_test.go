@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"synod/internal/base/holders"
 	"synod/internal/base/sha256hex"
 	"synod/internal/crypto/identity"
 	"synod/internal/lab/testkit"
@@ -140,5 +141,34 @@ func TestAnOperatorCannotEndAUsersKey(t *testing.T) {
 			t.Errorf("after the removal of a member with the data %s, its key calls as %q", data, callsAs(tx, u))
 		}
 		tx.Release()
+	}
+}
+
+// An operator may add other operators alone, and anybody can put a member's public key into a certificate.
+func TestOnlyAMemberWithAVoteKeepsARemovedKeyAlive(t *testing.T) {
+	for data, stays := range map[string]bool{`{"is_operator":true}`: false, `{}`: true} {
+		u := newUser()
+		tx := kv.New().Begin()
+		tx.Put(tables.MemberCerts, []byte(u.id), []byte(u.cert))
+		tx.Put(tables.MemberCerts, []byte("twin"), []byte(u.cert))
+		tx.Put(tables.Members, []byte("twin"), []byte(`{"status":"Accepted","member_data":`+data+`}`))
+		testkit.NoError(t, pass(tx, add(u)))
+		testkit.NoError(t, pass(tx, action{"remove_member", args{"member_id": u.id}}))
+		if (callsAs(tx, u) != "") != stays {
+			t.Errorf("beside a member with the data %s, the removed key calls as %q", data, callsAs(tx, u))
+		}
+		tx.Release()
+	}
+}
+
+func TestARepeatedEndingGetsTheNumberOfTheLostOne(t *testing.T) {
+	tx := kv.New().Begin()
+	defer tx.Release()
+	for _, step := range []struct{ asked, want int }{{0, 1}, {3, 3}, {2, 4}} {
+		testkit.NoError(t, pass(tx, action{"set_ledger_user", args{"ends_key": "k", "ending": step.asked}}))
+		got := holders.Ending(tx, "k")
+		if got != step.want {
+			t.Errorf("asked for %d: got the number %d, want %d", step.asked, got, step.want)
+		}
 	}
 }

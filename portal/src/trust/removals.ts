@@ -43,7 +43,7 @@ async function voteForParts(pin: db.Pin, key: Held, wanted: Actions) {
   return { left, isProposed }
 }
 
-// repeat is candidate.RepeatRemovals of the Go code.
+// repeat is candidate.Repeat of the Go code.
 async function repeat(pin: db.Pin, key: Held, wanted: Actions, suspend: boolean) {
   const { left, isProposed } = await voteForParts(pin, key, wanted)
   if (!left.length || (isProposed && !suspend)) return

@@ -125,14 +125,19 @@ export class Ledger {
 
   setRole = (id: string, role: string) => this.changeUser('PATCH', id, JSON.stringify({ assignedRoles: [role] }))
 
-  removeUser = (id: string) => this.changeUser('DELETE', id, '')
+  // With endsKey, the other certificates of the user's key end too, if the ledger knows that key.
+  async removeUser(id: string, endsKey: boolean): Promise<void> {
+    const shown = endsKey ? await this.get(targetOf(`ledgerUsers/${encodeURIComponent(id)}`)) : undefined
+    const key = shown?.headers['x-synod-user-key']
+    await this.changeUser('DELETE', id, '', key ? [['x-synod-user-key', key]] : [])
+  }
 
   // changeUser returns after the commit. As in append, a receipt counts more than the status.
-  private async changeUser(method: string, id: string, body: string): Promise<void> {
+  private async changeUser(method: string, id: string, body: string, headers: Call['headers'] = []): Promise<void> {
     const r = await this.sendOnce({
       method,
       target: targetOf(`ledgerUsers/${encodeURIComponent(id)}`),
-      headers: [['content-type', 'application/json']],
+      headers: [['content-type', 'application/json'], ...headers],
       body: utf8(body),
     })
     if (!r.receipt && r.status !== 204) bodyOf(r)

@@ -9,6 +9,7 @@ import type { PageProps } from '../../network/page'
 import { noteRoles } from '../../trust/learn'
 import {
   Button,
+  Check,
   Dialog,
   Drop,
   EmptyState,
@@ -136,10 +137,11 @@ export function LedgerUsers(page: PageProps) {
 function RoleDialog(p: { ledger: Ledger; service?: string; removed?: User; onClose: () => void }) {
   const { ledger, service, removed, onClose } = p
   const [id, setId] = useState('')
+  const [endsKey, setEndsKey] = useState(true)
   const [role, setRole] = useState('Reader')
   const save = useMutation({
     mutationFn: async () => {
-      await (removed ? ledger.removeUser(removed.userId) : ledger.setRole(id.trim(), role))
+      await (removed ? ledger.removeUser(removed.userId, endsKey) : ledger.setRole(id.trim(), role))
       if (service) await noteRoles(service, removed?.userId ?? id.trim(), removed ? [] : [role], removed?.assignedRoles)
     },
     onSuccess: onClose,
@@ -150,6 +152,9 @@ function RoleDialog(p: { ledger: Ledger; service?: string; removed?: User; onClo
         <>
           <Identifier value={plain(removed.userId)} label="the user ID" whole />
           <p className="prose">This user loses all access at once, without a vote. Its entries stay.</p>
+          <Check value={endsKey} onChange={setEndsKey}>
+            Also remove other certificates of its key, such as a renewed one, if the ledger knows that key
+          </Check>
         </>
       ) : (
         <>

@@ -1,0 +1,36 @@
+package membership
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"synod"
+	"synod/internal/node/core"
+	"synod/internal/store/kv"
+)
+
+func TestAShortReportShowsAnOlderNode(t *testing.T) {
+	older, newer, silent := synod.NodeID(strings.Repeat("1", 64)), synod.NodeID(strings.Repeat("2", 64)), synod.NodeID(strings.Repeat("3", 64))
+	p := &Peers{Roster: core.NewRoster()}
+	set := func(id synod.NodeID, status string) {
+		_, err := p.Roster.ApplyNodes(kv.MapWrites{Writes: []kv.Write{{Key: []byte(id), Value: []byte(`{"status":"` + status + `"}`)}}})
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	for _, id := range []synod.NodeID{older, newer, silent} {
+		set(id, "Trusted")
+	}
+	p.Receive(older, []byte("\x00\x02\x00\x00\x00\x01\x00\x00\x00\x00")) // as release 0.6.0 sends it
+	p.Receive(newer, p.report())
+	got := p.Roster.Older()
+	if !slices.Equal(got, []synod.NodeID{older}) {
+		t.Errorf("got the older nodes %v, want only %s", got, older)
+	}
+	set(older, "Retired")
+	got = p.Roster.Older()
+	if len(got) > 0 {
+		t.Errorf("got the older nodes %v after the retirement, want none", got)
+	}
+}
