@@ -109,7 +109,7 @@ func (t *table) readRow() error {
 	}
 	t.previous = r.Raw
 	t.ahead = append(t.ahead, r)
-	return nil
+	return nil //nolint:nilerr // a bad row is a record, which can be set aside
 }
 
 // openQuote ends a growing text within a quoted cell. If the cell has taken in a line like the row before it, the
