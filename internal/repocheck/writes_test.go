@@ -40,6 +40,7 @@ var directWriters = map[string][]string{
 	"writes a lock or a file that has no use after the end of the process": {
 		"cli/entrycmd/import_inputs.go CreateTemp",
 		"crypto/attest/virtual.go OpenFile",
+		"managed/backup/disks.go Create",
 		"managed/backup/nodes.go CreateTemp",
 		"managed/browse/run.go CreateTemp",
 		"managed/server/server.go OpenFile",

@@ -86,7 +86,8 @@ func newBackupSchedule(env *command.Env) *cobra.Command {
 		Short: "Set the backup schedule and the backup store of a network",
 		Long: `Sets the interval between backups, the number of backups to keep, and whether
 the ledger is copied continuously. With a continuous backup, a loss of all nodes
-loses at most the writes of the last minute.
+loses at most the writes of the last minute. A new network has --every 24h and
+--keep 7.
 
 ` + storeHelp,
 		Example: "  synod backup schedule bank --every 24h --keep 7 --continuous",
@@ -174,6 +175,9 @@ If a network of this name exists, --in-place is required, and the right to
 delete it. The network is then replaced after the backup has been verified. Its
 old disks stay until you delete them.
 
+If the restore would bring erased data back, or end retention, the command says
+so, and asks. A script must then pass --yes.
+
 Its members then vote to open it and submit their recovery shares (synod
 recovery); "synod network health" shows which members it waits for. On a new
 server, they also vote to replace the operator member.
@@ -188,6 +192,7 @@ server, they also vote to replace the operator member.
 	from := f.String("from", "", "address of the store (default: that of the backup's network)")
 	asOf := addAsOf(c)
 	inPlace := f.Bool("in-place", false, "replace the existing network")
+	command.AddYes(c)
 	nodes := f.Int("node-count", 0, "number of nodes, not with --in-place (default: as before)")
 	location := f.StringP("location", "l", "", "location of the network, a label")
 	noWait := f.Bool("no-wait", false, "do not wait for the end of the operation")
@@ -215,7 +220,18 @@ server, they also vote to replace the operator member.
 		if *inPlace {
 			n.noteReplaced(ctx, cl, path, share)
 		}
-		op, err := n.operate(ctx, cl, armclient.Call{Method: http.MethodPost, Path: path + "/restore", In: body}, *noWait, nil)
+		call := armclient.Call{Method: http.MethodPost, Path: path + "/restore", In: body}
+		op, err := n.operate(ctx, cl, call, *noWait, nil)
+		refused, ok := errors.AsType[*armclient.Error](err)
+		if ok && refused.Code == model.CodeRestoreUndoesErasure {
+			command.Warn(env, "%s", refused.Message)
+			err = command.ConfirmWarning(env, c, "Restore it anyway?")
+			if err != nil {
+				return err
+			}
+			body["acceptErased"] = true
+			op, err = n.operate(ctx, cl, call, *noWait, nil)
+		}
 		if err != nil || op == nil {
 			return err
 		}

@@ -17,7 +17,7 @@ func newBackupList(env *command.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use:     "list [NAME]",
 		Short:   "List the backups of a network, or all of a store",
-		Long:    "Lists backups, newest first.\n\n" + storeHelp,
+		Long:    "Lists backups, newest first, also those of deleted networks.\n\n" + storeHelp,
 		Example: "  synod backup list bank\n  synod backup list",
 		Args:    command.Args(cobra.MaximumNArgs(1)),
 	}
@@ -47,20 +47,34 @@ func newBackupList(env *command.Env) *cobra.Command {
 			defer mentionHidden(ctx, c, cl, ofHidden)
 		}
 		return command.PrintList(p, backups, []string{"backup", "network", "made", "last entry", "bytes", "kind"}, func(b model.BackupRecord) []string {
-			kind := "whole"
-			if b.Continuous {
-				kind = "continuous"
-			}
-			switch {
-			case b.Damage != "":
-				kind += ", damaged: " + b.Damage
-			case b.NoRecoveryShares:
-				kind += ", no recovery shares"
-			}
-			return []string{b.Share, path.Base(b.Network), b.At.Local().Format(time.DateTime), strconv.FormatUint(b.Seqno, 10), strconv.FormatInt(b.SizeBytes, 10), kind}
+			return []string{b.Share, path.Base(b.Network), b.At.Local().Format(time.DateTime), strconv.FormatUint(b.Seqno, 10), strconv.FormatInt(b.SizeBytes, 10), kindOf(b)}
 		})
 	})
 	return c
+}
+
+// kindOf says what a backup is, and what somebody who chooses among backups must know of it.
+func kindOf(b model.BackupRecord) string {
+	kind := "whole"
+	switch {
+	case b.Continuous:
+		kind = "continuous"
+	case !b.ExpiresAt.IsZero():
+		kind = "final, expires " + b.ExpiresAt.Local().Format(time.DateTime)
+	}
+	if b.NetworkDeleted {
+		kind += ", network deleted"
+	}
+	if b.BlocksErasure {
+		kind += ", has erased data"
+	}
+	switch {
+	case b.Damage != "":
+		kind += ", damaged: " + b.Damage
+	case b.NoRecoveryShares:
+		kind += ", no recovery shares"
+	}
+	return kind
 }
 
 func newBackupShow(env *command.Env) *cobra.Command {

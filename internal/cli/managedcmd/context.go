@@ -105,6 +105,7 @@ func (n *networkName) takeFromContext(c *cobra.Command) {
 
 // Reported is what a server reports about the state of a network.
 type Reported struct {
+	Name       string
 	Conditions []model.Condition   // each has a severity
 	LastBackup *model.BackupRecord // nil if there is none
 	Reboot     *model.Reboot       // nil if the server does not say
@@ -134,7 +135,7 @@ func AskServer(ctx context.Context, env *command.Env, c *contexts.Context) (*Rep
 	for i := range conditions {
 		conditions[i].Severity = severityOf(conditions[i])
 	}
-	return &Reported{Conditions: conditions, LastBackup: net.Properties.LastBackup, Reboot: net.Properties.Reboot}, nil
+	return &Reported{Name: net.Name, Conditions: conditions, LastBackup: net.Properties.LastBackup, Reboot: net.Properties.Reboot}, nil
 }
 
 // saveContext prefers the trust file, which follows recoveries.

@@ -211,6 +211,7 @@ type networkProperties struct {
 	Reboot             *model.Reboot       `json:"reboot,omitempty"`
 	Waiting            *model.Waiting      `json:"waiting,omitempty"`
 	LastBackup         *model.BackupRecord `json:"lastBackup,omitempty"`
+	FinalBackupDays    int                 `json:"finalBackupDays,omitempty"`
 	ConstitutionDigest string              `json:"constitutionDigest,omitempty"`
 	ServiceCertificate serviceCertificate  `json:"serviceCertificate,omitempty"`
 }
@@ -288,8 +289,16 @@ func (p *networkProperties) healthyNodes() (n int) {
 // none or it is not to be waited for.
 func (n *control) operate(ctx context.Context, c *armclient.Client, call armclient.Call, noWait bool, out any) (*armclient.Operation, error) {
 	a, err := c.Do(ctx, call, out)
-	if err != nil || a.Operation == "" {
+	if err != nil {
 		return nil, err
+	}
+	return n.follow(ctx, c, a, noWait)
+}
+
+// follow is the part of operate after the response.
+func (n *control) follow(ctx context.Context, c *armclient.Client, a *armclient.Response, noWait bool) (*armclient.Operation, error) {
+	if a.Operation == "" {
+		return nil, nil
 	}
 	if noWait {
 		fmt.Fprintf(n.env.Stderr, "continues as operation %s\n", operationName(a.Operation))

@@ -21,14 +21,14 @@ const backupCheckWait = 10 * time.Second
 // commitWait is the part of backupCheckWait that a network gets to name its last commit.
 const commitWait = 3 * time.Second
 
-// deletionWarning returns a warning if the network at a path does not exist, or has transactions that no backup has.
-// It never fails: if the server refuses or cannot be reached, the deletion says so.
-func (n *control) deletionWarning(ctx context.Context, network string) string {
+// deletionWarning returns a warning if the network at a path does not exist, or has transactions that no backup will have.
+// days is how long a final backup is kept, or 0. It never fails: if the server refuses or cannot be reached, the deletion says so.
+func (n *control) deletionWarning(ctx context.Context, network string, skipsFinal bool) (warning string, days int) {
 	ctx, cancel := context.WithTimeout(ctx, backupCheckWait)
 	defer cancel()
 	ctx, cl, done, err := n.dial(ctx)
 	if err != nil {
-		return ""
+		return "", 0
 	}
 	defer done()
 	var net struct {
@@ -41,10 +41,13 @@ func (n *control) deletionWarning(ctx context.Context, network string) string {
 	name := path.Base(network)
 	// As in Azure, the deletion then succeeds. After a typo, the user would believe that the real network is gone.
 	if missing(err) {
-		return fmt.Sprintf("there is no network %s here, so nothing is left to delete: synod network list shows the names", name)
+		return fmt.Sprintf("there is no network %s here, so nothing is left to delete: synod network list shows the names", name), 0
 	}
 	if err != nil {
-		return ""
+		return "", 0
+	}
+	if net.Properties.FinalBackupDays > 0 && !skipsFinal {
+		return "", net.Properties.FinalBackupDays
 	}
 	subject, data := "the network "+name, "data"
 	if net.Properties.LedgerType != "" {
@@ -55,20 +58,20 @@ func (n *control) deletionWarning(ctx context.Context, network string) string {
 	// The store is asked, because the network's status learns only later that a backup was deleted.
 	backups, err := listBackups(ctx, cl, owner.backupsPath()+queryOf("network", name))
 	if err != nil {
-		return fmt.Sprintf("cannot tell whether %s has a backup: %s. Without one, deleting it loses its %s for good", subject, err, data)
+		return fmt.Sprintf("cannot tell whether %s has a backup: %s. Without one, deleting it loses its %s for good", subject, err, data), 0
 	}
 	// A deleted network with the same name has the same resource ID, and its backups are still there.
 	backups = slices.DeleteFunc(backups, func(b model.BackupRecord) bool {
 		return !strings.EqualFold(b.Network, net.ID) || b.At.Before(net.SystemData.CreatedAt)
 	})
 	if slices.ContainsFunc(backups, model.BackupRecord.Restorable) {
-		return newerThanBackups(ctx, subject, &net.Properties, backups)
+		return newerThanBackups(ctx, subject, &net.Properties, backups), 0
 	}
 	lacks := "no backup"
 	if len(backups) > 0 {
 		lacks = "no backup that can be restored"
 	}
-	return fmt.Sprintf("%s has %s in its stores, so deleting it loses its %s for good. `synod backup create %s` makes one", subject, lacks, data, name)
+	return fmt.Sprintf("%s has %s in its stores, so deleting it loses its %s for good. `synod backup create %s` makes one", subject, lacks, data, name), 0
 }
 
 // newerThanBackups returns a warning unless the newest backup that can be restored is known to have all transactions.

@@ -20,6 +20,7 @@ var stepWords = map[string]string{
 	"CheckDisks":           "checking the nodes' disks",
 	"CopyFiles":            "copying the ledger",
 	"FetchBackup":          "fetching and verifying the backup",
+	"FinalBackup":          "making the final backup",
 	"ProposeRelease":       "proposing the new release",
 	"RecoverNode":          "starting a node from the backup",
 	"RemoveForeignNode":    "removing a node that this server did not start",

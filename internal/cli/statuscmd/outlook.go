@@ -9,6 +9,7 @@ import (
 
 	"synod/client"
 	"synod/internal/base/expiry"
+	"synod/internal/base/hint"
 	"synod/internal/cli/command"
 	"synod/internal/cli/contexts"
 	"synod/internal/cli/managedcmd"
@@ -144,6 +145,11 @@ func (s *survey) askServer(ctx context.Context, saved *contexts.Context) error {
 		if c.Type == model.ConditionBackupRecent && c.Status == "Unknown" {
 			s.note("backups", errors.New(text))
 		}
+		if c.Type == model.ConditionBackupOffServer {
+			s.report.Waiting = append(s.report.Waiting, task{
+				Kind: kindBackups, Text: text + ". Choose a store on another machine", Command: "synod backup schedule " + hint.Quote(reported.Name) + " --to STORE",
+			})
+		}
 		short := c.Reason == model.ReasonDiskFull || c.Reason == model.ReasonPartsPaused
 		if short && s.report.Health == healthy {
 			s.report.Health, s.report.Reason = degraded, text
@@ -156,6 +162,9 @@ func (s *survey) askServer(ctx context.Context, saved *contexts.Context) error {
 type backups struct {
 	Last time.Time `json:"last,omitzero"`
 }
+
+// kindBackups is the kind of the one task that needs a role on the server, and no member's key.
+const kindBackups todo.Kind = "backups"
 
 func (b *backups) String() string {
 	if b.Last.IsZero() {

@@ -193,6 +193,7 @@ type OwnProperties struct {
 	Reboot             *model.Reboot       `json:"reboot,omitempty"`
 	Waiting            *model.Waiting      `json:"waiting,omitempty"`
 	LastBackup         *model.BackupRecord `json:"lastBackup,omitempty"`
+	FinalBackupDays    int                 `json:"finalBackupDays,omitempty"` // how long a deletion keeps a final backup; 0 if it makes none
 	Revision           *int64              `json:"revision,omitempty"`
 	ObservedRevision   *int64              `json:"observedRevision,omitempty"`
 }

@@ -66,6 +66,8 @@ type RestoreRequest struct {
 	// Only Synod's own api-version has these.
 	InPlace bool `json:"inPlace,omitempty"`
 	Nodes   *int `json:"nodeCount,omitempty"`
+	// AcceptErased allows the restore of a backup that has a restoreWarning.
+	AcceptErased bool `json:"acceptErased,omitempty"`
 	// AsOf is a time in RFC 3339. The backup is read from the versions that its bucket had then.
 	AsOf string `json:"asOf,omitempty"`
 }

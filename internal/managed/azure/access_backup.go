@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"synod/internal/managed/api"
 	"synod/internal/managed/model"
 )
 
@@ -40,7 +41,29 @@ func (s *Server) allowOnBackup(ctx context.Context, p Principal, right model.Rig
 		"The backup %s belongs to a deleted network. Your role is for a later network with the same name. Ask somebody with a role on the resource group or above.", b.Share)
 }
 
-// ReadableBackups returns the backups that AllowBackup allows.
+// allowDestination returns an *Error with status 403 unless the caller may send backups of the path's network to an address.
+// The administrator has chosen the named stores. With any other, the caller gets the files, as by a download.
+func (s *Server) allowDestination(c *call, address, target string) error {
+	if isOwnStore(address) {
+		return nil
+	}
+	roles, err := s.rolesOf(c.r.Context(), c.principal)
+	if err != nil || model.Holds(roles, model.Govern, scope(c.params)) {
+		return err
+	}
+	return errorf(http.StatusForbidden, CodeAuthorizationFailed, target,
+		"A backup has the network's public tables, so only the roles member and owner may choose an address for it. Name a store of the server (store:NAME), or ask an owner.")
+}
+
+// allowPolicy is allowDestination for a request that may change the store of a network.
+func (s *Server) allowPolicy(c *call, before model.BackupPolicy, in *api.BackupPolicy) error {
+	if in == nil || in.Target == nil || *in.Target == model.Redact(before.Target) {
+		return nil
+	}
+	return s.allowDestination(c, *in.Target, "properties.backupPolicy.target")
+}
+
+// ReadableBackups returns the backups that AllowBackup allows, with what the server knows of their networks.
 func (s *Server) ReadableBackups(ctx context.Context, p Principal, all []model.BackupRecord) ([]model.BackupRecord, error) {
 	roles, err := s.rolesOf(ctx, p)
 	if err != nil {
@@ -54,7 +77,7 @@ func (s *Server) ReadableBackups(ctx context.Context, p Principal, all []model.B
 			readable = append(readable, b)
 		}
 	}
-	return readable, nil
+	return readable, s.describeBackups(ctx, readable)
 }
 
 // networkOf returns the network with a resource ID. ok is false for other texts.

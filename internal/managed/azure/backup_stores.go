@@ -19,7 +19,7 @@ import (
 // returns, so only the server can fill it in.
 
 // backupName matches the names that package backupjob gives to backups. Its group is the network's name.
-var backupName = regexp.MustCompile(`^(.+)-(?:\d{8}-\d{6}|live-[0-9a-f]{8})(?:-\d{1,5})?$`)
+var backupName = regexp.MustCompile(`^(.+)-(?:\d{8}-\d{6}(?:-final)?|live-[0-9a-f]{8})(?:-\d{1,5})?$`)
 
 // networksNamed returns the networks of the subscription with a name that the caller may read: only that of the
 // request's group, if it has one. A deleted network stands in for a missing one, because its backups outlive it.
@@ -95,6 +95,27 @@ func (s *Server) storesFor(c *call, named string, asOf time.Time, networks ...st
 	return distinct, nil
 }
 
+// withFinalStores adds to addresses the stores that may have the final backup of a deleted network with a name, or of any
+// for "". The network's group may be gone too.
+func (s *Server) withFinalStores(c *call, addresses []string, name string) ([]string, error) {
+	if s.Deleted == nil {
+		return addresses, nil
+	}
+	readable, err := s.readable(c.r.Context(), c.principal)
+	if err != nil {
+		return nil, err
+	}
+	deleted, err := s.Deleted(c.r.Context())
+	for _, n := range deleted {
+		isMeant := strings.EqualFold(n.ID.Subscription, c.params["subscription"]) && (name == "" || strings.EqualFold(n.ID.Name, name))
+		target := n.Desired.Backup.Target
+		if isMeant && s.Now().Sub(n.At) <= model.FinalBackupKept && readable(n.ID.ResourceID()) && !slices.Contains(addresses, target) {
+			addresses = append(addresses, target)
+		}
+	}
+	return addresses, err
+}
+
 // storesOf returns the store of a network's schedule, and that of its last backup.
 func (s *Server) storesOf(n model.Network, asOf time.Time) (addresses []string) {
 	if own := n.Desired.Backup.Target; own != "" {
@@ -118,6 +139,9 @@ func (s *Server) findBackup(c *call, from model.RestoreSource, asOf time.Time, n
 		source = match[1]
 	}
 	addresses, err := s.storesFor(c, from.Target, asOf, source, network)
+	if err == nil && from.Target == "" && asOf.IsZero() && source != "" {
+		addresses, err = s.withFinalStores(c, addresses, source)
+	}
 	if err != nil {
 		return model.BackupRecord{}, err
 	}

@@ -21,6 +21,10 @@ func (s *Server) backup(c *call, n model.Network) error {
 		f.Add("uri", "The uri property is required: the address of a backup store, such as store:default.")
 	} else if in.URI != nil {
 		input.URI = *in.URI
+		err := s.allowDestination(c, input.URI, "uri")
+		if err != nil {
+			return err
+		}
 		s.checkTarget(input.URI, "uri", &f)
 	}
 	if in.Region != nil {
@@ -121,9 +125,19 @@ func (s *Server) listBackups(c *call) (*api.List[model.BackupRecord], error) {
 	if err != nil {
 		return nil, err
 	}
+	asked := len(addresses)
+	if address == "" && asOf.IsZero() {
+		addresses, err = s.withFinalStores(c, addresses, network)
+	}
+	if err != nil {
+		return nil, err
+	}
 	listed := map[string]bool{} // as in findBackup, the first store with a backup counts
-	for _, address := range addresses {
+	for i, address := range addresses {
 		all, err := list(c.r.Context(), address)
+		if err != nil && i >= asked && network == "" {
+			continue // the bucket of a deleted network may be gone too. A list with the network's name says so
+		}
 		if err != nil {
 			return nil, err
 		}

@@ -261,6 +261,10 @@ func (s *Server) listGroups(c *call) (*api.List[groupOutput], error) {
 // deleteGroup deletes the networks of a group, and then the group. It deletes nothing if one of the
 // networks is protected.
 func (s *Server) deleteGroup(c *call) error {
+	in, err := c.deleteInput()
+	if err != nil {
+		return err
+	}
 	g, err := s.group(c)
 	if err != nil {
 		return err
@@ -278,7 +282,7 @@ func (s *Server) deleteGroup(c *call) error {
 		return err
 	}
 	for _, n := range inside {
-		if _, err := s.startDelete(c, n); err != nil {
+		if _, err := s.startDelete(c, n, in); err != nil {
 			return err
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/base64"
+	"encoding/json"
 	"errors"
 	"maps"
 	"net/http"
@@ -121,7 +122,7 @@ func (s *Server) putNetwork(c *call) (*api.Network, error) {
 	}
 	n := old
 	if !exists {
-		n = model.Network{ID: model.NetworkID{Subscription: id.Subscription, Group: g.Name, Name: id.Name}, Location: normalLocation(in.Location), Desired: newDesired()}
+		n = model.Network{ID: model.NetworkID{Subscription: id.Subscription, Group: g.Name, Name: id.Name}, Location: normalLocation(in.Location), Desired: s.newDesired()}
 		if c.route.ofLedgers() {
 			n.Desired.Kind = model.KindLedger
 		}
@@ -190,6 +191,10 @@ func (s *Server) tryWriteNetwork(c *call, n model.Network, in api.NetworkRequest
 		return nil, errorf(http.StatusConflict, model.CodeOperationNotAllowed, "", "The network %q is being deleted.", n.ID.Name)
 	}
 	before := n.Desired
+	err := s.allowPolicy(c, before.Backup, in.Properties.Backup)
+	if err != nil {
+		return nil, err
+	}
 	var f api.Faults
 	put := c.r.Method == http.MethodPut
 	if put {
@@ -288,6 +293,10 @@ func (s *Server) deleteNetwork(c *call) error {
 	if err != nil {
 		return err
 	}
+	in, err := c.deleteInput()
+	if err != nil {
+		return err
+	}
 	n, err := s.findNetwork(c)
 	if errors.Is(err, model.ErrNotFound) {
 		if cond.Match != "" {
@@ -301,7 +310,7 @@ func (s *Server) deleteNetwork(c *call) error {
 	if err := cond.Check(n, true); err != nil {
 		return err
 	}
-	op, err := s.startDelete(c, n)
+	op, err := s.startDelete(c, n, in)
 	if err != nil {
 		return err
 	}
@@ -311,8 +320,25 @@ func (s *Server) deleteNetwork(c *call) error {
 	return c.respond(http.StatusAccepted, nil)
 }
 
+// FinalBackupDays returns for how many days a deletion keeps a final backup, or 0 if it makes none.
+func (s *Server) FinalBackupDays() int {
+	if s.Deleted == nil {
+		return 0
+	}
+	return model.FinalBackupDays
+}
+
+// deleteInput reads the query of a deletion.
+func (c *call) deleteInput() (model.DeleteInput, error) {
+	skip := strings.ToLower(c.query.Get("skipfinalbackup"))
+	if skip != "" && skip != "true" && skip != "false" {
+		return model.DeleteInput{}, errorf(http.StatusBadRequest, CodeInvalidParameter, "skipFinalBackup", "Invalid skipFinalBackup: %.20q. Use true or false.", skip)
+	}
+	return model.DeleteInput{SkipFinalBackup: skip == "true"}, nil
+}
+
 // startDelete starts the deletion of n, or returns the one that is already running.
-func (s *Server) startDelete(c *call, n model.Network) (model.Operation, error) {
+func (s *Server) startDelete(c *call, n model.Network, in model.DeleteInput) (model.Operation, error) {
 	if n.Desired.DeleteProtection {
 		return model.Operation{}, errorf(http.StatusConflict, CodeScopeLocked, "properties.deleteProtection",
 			"The network %q is protected from deletion. Switch deleteProtection off first (synod network update %s --delete-protection=false).", n.ID.Name, n.ID.Name)
@@ -322,10 +348,20 @@ func (s *Server) startDelete(c *call, n model.Network) (model.Operation, error) 
 		return model.Operation{}, err
 	}
 	if running != nil && running.Kind == model.KindDelete && !running.CancelRequested {
+		var began model.DeleteInput
+		_ = json.Unmarshal(running.Input, &began) // it may have none
+		if began != in && s.Deleted != nil {
+			return model.Operation{}, errorf(http.StatusConflict, model.CodeOperationNotAllowed, "skipFinalBackup",
+				"The network %q is already being deleted, with the other choice about its final backup. Wait until that ends, or cancel it (synod operation cancel %s).", n.ID.Name, running.ID)
+		}
 		return *running, nil
 	}
+	input, err := json.Marshal(in)
+	if err != nil {
+		return model.Operation{}, err
+	}
 	n.Desired.Deleted, n.ModifiedBy = true, c.principal.Name
-	op := model.Operation{Kind: model.KindDelete, RequestedBy: c.principal.Name, RequestID: c.requestID}
+	op := model.Operation{Kind: model.KindDelete, Input: input, RequestedBy: c.principal.Name, RequestID: c.requestID}
 	_, err = s.Store.PutDesired(c.r.Context(), n, model.Precondition{Match: n.ETag}, &op)
 	return op, err
 }

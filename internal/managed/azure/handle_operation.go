@@ -71,6 +71,9 @@ func (c *call) operationOf(op model.Operation, location string) api.Operation {
 		ID: operationPath("operationStatuses", location, op), Name: wireID(op), ResourceID: op.Network.ResourceID(), Status: op.Status, StartTime: armTime(op.StartedAt),
 		Properties: op.Result, Error: ErrorOf(op.Error),
 	}
+	if op.Kind == model.KindDelete && !c.isOwnVersion() { // in Azure, a deletion has no result
+		out.Properties = nil
+	}
 	if op.Ended() {
 		out.EndTime = armTime(op.EndedAt)
 	}
@@ -117,7 +120,7 @@ func (s *Server) operationResult(c *call) (*json.RawMessage, error) {
 		failure := ErrorOf(op.Error)
 		failure.Status = http.StatusConflict
 		return nil, failure
-	case op.Result == nil:
+	case op.Result == nil, op.Kind == model.KindDelete:
 		return nil, c.empty(http.StatusNoContent)
 	default:
 		return &op.Result, nil

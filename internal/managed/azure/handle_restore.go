@@ -132,7 +132,7 @@ func (s *Server) restoreFrom(c *call, g model.Group, in api.RestoreRequest, from
 	case errors.Is(err, model.ErrNotFound):
 		cond = model.Precondition{NoneMatch: true, NetworksMax: s.NetworksMax}
 		if n, _, err = s.Store.DeletedNetwork(ctx, c.id()); errors.Is(err, model.ErrNotFound) {
-			n, err = model.Network{Desired: newDesired()}, nil
+			n, err = model.Network{Desired: s.newDesired()}, nil
 		}
 	case err != nil:
 	case !c.sees(n.Desired):
@@ -147,6 +147,9 @@ func (s *Server) restoreFrom(c *call, g model.Group, in api.RestoreRequest, from
 	}
 	if err == nil {
 		err = n.Desired.CheckBackupKind(o.backup.LedgerType)
+	}
+	if err == nil && !in.AcceptErased {
+		err = s.checkRetention(ctx, n, o.backup)
 	}
 	if err != nil {
 		return err
@@ -174,6 +177,17 @@ func (s *Server) restoreFrom(c *call, g model.Group, in api.RestoreRequest, from
 		}
 	}
 	return s.started(c, stored, op)
+}
+
+// checkRetention returns an error if a restore would undo retention: that of the backup's network, or of the one that it replaces.
+func (s *Server) checkRetention(ctx context.Context, replaced model.Network, b model.BackupRecord) error {
+	described := []model.BackupRecord{b}
+	err := s.describeBackups(ctx, described)
+	warning := cmp.Or(replaced.Status.RestoreWarning(b), described[0].RestoreWarning)
+	if err != nil || warning == "" {
+		return err
+	}
+	return errorf(http.StatusConflict, model.CodeRestoreUndoesErasure, "acceptErased", "%s", warning)
 }
 
 // allowInPlace returns an error unless a request may replace the data of a network. That loses as much as
@@ -205,9 +219,11 @@ func (s *Server) prepareRestored(c *call, n *model.Network, g model.Group, in ap
 	n.ID = c.id()
 	n.ID.Group = g.Name
 	if o.record != nil && o.isOther(n.ID) {
-		// The address of the source's backup store may have keys, which are not for the copy.
 		n.Desired = o.record.Desired
-		n.Desired.Backup = model.BackupPolicy{}
+	}
+	// The address of a store may have keys, and gets the data. So only the network for which it was chosen keeps it.
+	if o.record == nil || o.isOther(n.ID) {
+		n.Desired.Backup = s.BackupPolicy
 	}
 	// The earlier choice may be gone or too old by now, and a restore cannot name another release.
 	if name := n.Desired.Release; name != "" && s.CheckRelease != nil && s.CheckRelease(name, n.Desired.Kind) != nil {

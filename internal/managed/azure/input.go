@@ -62,10 +62,10 @@ var (
 )
 
 // newDesired returns the default properties of a new network.
-func newDesired() model.Desired {
+func (s *Server) newDesired() model.Desired {
 	return model.Desired{
 		NodeCount: DefaultNodeCount, LanguageRuntime: "JS", AppSourceURI: model.AppCustom, RunningState: model.RunningActive,
-		UpgradeStrategy: model.Supervised, CertificateDays: model.DefaultCertificateDays,
+		UpgradeStrategy: model.Supervised, CertificateDays: model.DefaultCertificateDays, Backup: s.BackupPolicy,
 	}
 }
 

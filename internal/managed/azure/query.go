@@ -18,11 +18,14 @@ var queries = map[string][]string{
 	"subscriptions/{subscription}/resourcegroups/{group}/providers/microsoft.confidentialledger/managedccfs": {"$filter", "$top", "$skiptoken"},
 	"subscriptions/{subscription}/resourcegroups/{group}/providers/microsoft.confidentialledger/ledgers":     {"$filter", "$top", "$skiptoken"},
 	"subscriptions/{subscription}/providers/microsoft.confidentialledger/backups":                            {"uri", "network", "asof", "hidden"},
-	backupPath:                                           {"uri", "network"},
-	backupPath + "/verify":                               {"uri", "network", "asof"},
-	networkPath + "/logs":                                {"level", "tag", "contains", "node", "limit", "cursor"},
-	networkPath + "/metrics/history":                     {"from", "to", "points", "nodes"},
-	"subscriptions/{subscription}/providers":             {"$expand"}, // metadata and aliases, which do not exist here
+	"subscriptions/{subscription}/resourcegroups/{group}":                                                    {"skipfinalbackup"},
+	networkPath:                              {"skipfinalbackup"},
+	ledgerPath:                               {"skipfinalbackup"},
+	backupPath:                               {"uri", "network"},
+	backupPath + "/verify":                   {"uri", "network", "asof"},
+	networkPath + "/logs":                    {"level", "tag", "contains", "node", "limit", "cursor"},
+	networkPath + "/metrics/history":         {"from", "to", "points", "nodes"},
+	"subscriptions/{subscription}/providers": {"$expand"}, // metadata and aliases, which do not exist here
 	"subscriptions/{subscription}/providers/{namespace}": {"$expand"},
 	"providers/{namespace}":                              {"$expand"},
 }

@@ -40,6 +40,7 @@ func (s *Server) output(c *call, n model.Network) api.Network {
 	if c.isOwnVersion() {
 		out.ETag = n.ETag
 		p.OwnProperties = ownProperties(n)
+		p.FinalBackupDays = s.FinalBackupDays()
 	}
 	if c.typeOf(d) == model.LedgerResourceType {
 		asLedger(&out, n)

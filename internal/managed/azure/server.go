@@ -91,6 +91,10 @@ type Config struct {
 	FindBackup  func(ctx context.Context, address, name string) (model.BackupRecord, error)
 	// BackupFiles is nil if the server has no backups.
 	BackupFiles BackupFiles
+	// BackupPolicy is that of a new network.
+	BackupPolicy model.BackupPolicy
+	// Deleted lists the deleted networks. It is nil if deletions keep no final backup.
+	Deleted func(ctx context.Context) ([]model.Deleted, error)
 	// AllowCopy is called before an owner of the network from restores its service as the network to. from is
 	// zero if the caller owns all networks. It is nil if the reconciler needs no such record.
 	AllowCopy func(ctx context.Context, from, to model.NetworkID, service string) error

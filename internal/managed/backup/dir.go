@@ -10,6 +10,7 @@ import (
 	"path"
 	"path/filepath"
 	"strings"
+	"time"
 
 	"synod/internal/base/ctxtime"
 	"synod/internal/store/wholefile"
@@ -20,6 +21,9 @@ type dirStore struct{ root string }
 
 // temporary marks a file that is being written; List hides it.
 const temporary = ".partial"
+
+// temporaryIdleAfter is the time without a write after which the writer of a temporary file is taken for dead.
+const temporaryIdleAfter = time.Minute
 
 // OpenDir returns the store in a directory. It creates the directory if necessary.
 func OpenDir(root string) (Store, error) {
@@ -118,6 +122,11 @@ func (d *dirStore) Get(_ context.Context, key string) (io.ReadCloser, error) {
 }
 
 func (d *dirStore) List(ctx context.Context, prefix string) ([]Object, error) {
+	return d.list(ctx, prefix, false)
+}
+
+// list returns either the objects, or the temporary files of Put.
+func (d *dirStore) list(ctx context.Context, prefix string, temporaries bool) ([]Object, error) {
 	start := d.root
 	if i := strings.LastIndex(prefix, "/"); i >= 0 {
 		dir := prefix[:i]
@@ -136,7 +145,7 @@ func (d *dirStore) List(ctx context.Context, prefix string) ([]Object, error) {
 		if err != nil || ctx.Err() != nil {
 			return errors.Join(err, ctx.Err())
 		}
-		if !e.Type().IsRegular() || strings.HasSuffix(name, temporary) {
+		if !e.Type().IsRegular() || strings.HasSuffix(name, temporary) != temporaries {
 			return nil
 		}
 		rel, err := filepath.Rel(d.root, name)
@@ -159,6 +168,29 @@ func (d *dirStore) List(ctx context.Context, prefix string) ([]Object, error) {
 		return nil
 	})
 	return found, err
+}
+
+// uploads returns the temporary files below a prefix.
+func (d *dirStore) uploads(ctx context.Context, prefix string) ([]unfinishedPut, error) {
+	files, err := d.list(ctx, prefix, true)
+	found := make([]unfinishedPut, len(files))
+	for i, f := range files {
+		numbered := strings.TrimSuffix(f.Key, temporary)
+		found[i].key = strings.TrimSuffix(numbered, path.Ext(numbered))
+		found[i].abort = func() error { return d.Delete(ctx, f.Key) }
+		info, err := os.Stat(filepath.Join(d.root, filepath.FromSlash(f.Key)))
+		found[i].idle = err == nil && time.Since(info.ModTime()).Abs() > temporaryIdleAfter
+	}
+	return found, err
+}
+
+// Device returns the device of a store's directory, or 0 if it has none, or if the system does not tell.
+func Device(st Store) uint64 {
+	d, ok := st.(*dirStore)
+	if !ok {
+		return 0
+	}
+	return DeviceOf(d.root)
 }
 
 func (d *dirStore) Dirs(context.Context) (names []string, err error) {

@@ -48,5 +48,5 @@
 // pieces_join.go, resume.go, create.go, pruned.go, pruned_check.go, erased.go,
 // continues.go, series.go, lock.go, read.go, download.go, tar.go (the backups); verify.go, verify_snapshot.go, check.go
 // (their verification); mark.go, catalog.go, scrub.go (their damage);
-// tip.go, damaged.go (the ledger to recover from).
+// tip.go, damaged.go, disks.go (the ledger to recover from).
 package backup

@@ -8,7 +8,6 @@ import (
 	"path"
 	"slices"
 	"strings"
-	"time"
 
 	"synod"
 )
@@ -135,6 +134,9 @@ type Owner struct {
 	Network string                 // as in its manifests
 	Named   func(name string) bool // the backup may be the network's
 	Has     func(*Manifest) bool
+	// Shared returns up to which entry a backup has the network's present history. Beyond that, it may have rows that the
+	// network has deleted since, whatever its own numbers say. It gets nil for files that no manifest explains.
+	Shared func(*Manifest) synod.SeqNo
 }
 
 // Remains says how far a network's data in a store is erased.
@@ -144,6 +146,8 @@ type Remains struct {
 	Holder string
 	// Objects is the number of objects that were looked at.
 	Objects int
+	// MayHide says why the store may keep deleted objects that no list shows, or is "".
+	MayHide string
 }
 
 func (r *Remains) lower(to Erased, holder string) {
@@ -157,22 +161,19 @@ func (r *Remains) lower(to Erased, holder string) {
 // is erased, at most up to wanted. What a bucket keeps after its deletion counts too. It believes what the store says.
 func Erase(ctx context.Context, st Store, owner Owner, wanted Erased) (Remains, error) {
 	found := Remains{Erased: wanted}
-	versions, err := withVersions(st)
+	seen, err := widestView(ctx, st)
 	if err != nil {
 		return found, err
 	}
-	names, err := versions.Dirs(ctx)
-	if err != nil {
-		return found, err
-	}
+	found.MayHide = seen.mayHide
 	dirs := []string{sharedDir + seriesPrefix(owner.Network)}
-	var foreign []string
-	for _, name := range names {
+	var foreign, explained []string
+	for _, name := range seen.dirs {
 		if CheckName(name) != nil || !owner.Named(name) {
 			continue
 		}
 		found.Objects++
-		m, holder, err := readAnyVersion(ctx, st, name)
+		m, holder, err := readAnyVersion(ctx, st, name, seen.hasVersions)
 		switch {
 		case errors.Is(err, ErrNotFound), errors.Is(err, ErrDamaged) && !errors.Is(err, ErrLaterFormat): // its files tell
 			dirs = append(dirs, name+"/")
@@ -182,6 +183,8 @@ func Erase(ctx context.Context, st Store, owner Owner, wanted Erased) (Remains, 
 			foreign = append(foreign, m.key(""))
 		default:
 			found.lower(m.Erased, holder)
+			found.lower(Erased{SeqNo: owner.Shared(m)}, holder)
+			explained = append(explained, m.key(""))
 			dirs = append(dirs, m.key(""))
 		}
 	}
@@ -193,16 +196,40 @@ func Erase(ctx context.Context, st Store, owner Owner, wanted Erased) (Remains, 
 	})
 	// A failure shows below, as a file that stays. The credentials need not allow deletion.
 	_ = dropAllOutdated(ctx, st, owner, dirs)
+	unexplained := owner.Shared(nil)
+	// holds returns up to which entry an object is erased. has is false if the object does not matter.
+	holds := func(key string) (upTo synod.SeqNo, has bool) {
+		upTo, has = erasedIn(key)
+		isIn := func(dir string) bool { return strings.HasPrefix(key, dir) }
+		if !slices.ContainsFunc(explained, isIn) {
+			upTo = min(upTo, unexplained)
+		}
+		return upTo, has && upTo < wanted.SeqNo && !slices.ContainsFunc(foreign, isIn)
+	}
 	for _, dir := range dirs {
-		objects, err := versions.List(ctx, dir)
+		objects, err := seen.List(ctx, dir)
 		if err != nil {
 			return found, err
 		}
-		found.Objects += len(objects)
+		uploads, err := uploadsIn(ctx, st, dir)
+		if err != nil {
+			return found, err
+		}
+		found.Objects += len(objects) + len(uploads)
 		for _, o := range objects {
-			upTo, has := erasedIn(o.Key)
-			if has && !slices.ContainsFunc(foreign, func(dir string) bool { return strings.HasPrefix(o.Key, dir) }) {
+			upTo, has := holds(o.Key)
+			if has {
 				found.lower(Erased{SeqNo: upTo}, "the file "+o.Key+", which no backup lists, but the store keeps")
+			}
+		}
+		for _, u := range uploads {
+			upTo, has := holds(u.key)
+			if has && u.idle {
+				err = u.abort()
+				has = err != nil
+			}
+			if has {
+				found.lower(Erased{SeqNo: upTo}, "an unfinished copy of the file "+u.key)
 			}
 		}
 	}
@@ -213,19 +240,10 @@ func isSeriesOf(dir, network string) bool {
 	return strings.HasPrefix(dir, sharedDir+seriesPrefix(network))
 }
 
-// withVersions returns a store that also lists what a bucket keeps after its deletion.
-func withVersions(st Store) (Store, error) {
-	bucket, err := bucketOf(st)
-	if bucket == nil {
-		return st, err
-	}
-	return bucket.AsOf(time.Now().AddDate(1, 0, 0)), nil // whatever the bucket's clock says
-}
-
 // readAnyVersion is Read, also for a backup that a bucket keeps after its deletion. It names the backup for people.
-func readAnyVersion(ctx context.Context, st Store, name string) (m *Manifest, shown string, err error) {
+func readAnyVersion(ctx context.Context, st Store, name string, hasVersions bool) (m *Manifest, shown string, err error) {
 	m, err = Read(ctx, st, name)
-	if !errors.Is(err, ErrNotFound) {
+	if !errors.Is(err, ErrNotFound) || !hasVersions {
 		return m, "the backup " + name, err
 	}
 	last, err := LastVersion(ctx, st, name)

@@ -235,5 +235,8 @@ func (s *s3Store) explain(key string, err error) error {
 		}
 		return fmt.Errorf("%s: %w (%s): check the access key, the secret key and %s; temporary credentials need their session token, and may have expired", s, ErrDenied, response.Code, permissions)
 	}
+	if response.StatusCode == http.StatusNotImplemented {
+		return fmt.Errorf("%s: %w: %s", s, errNotImplemented, response.Message)
+	}
 	return fmt.Errorf("%s: %s: %s", s, response.Code, response.Message)
 }

@@ -114,6 +114,7 @@ func Delete(ctx context.Context, st Store, name string) error {
 		return err
 	}
 	if len(objects) == 0 && len(own) == 0 {
+		abortUploads(ctx, st, name+"/")
 		return fmt.Errorf("backup %s: %w", name, ErrNotFound)
 	}
 	isManifest := func(o Object) bool { return o.Key == name+"/"+manifestName }
@@ -207,6 +208,7 @@ func (c claim) release(ctx context.Context, st Store) error {
 			return err
 		}
 	}
+	abortUploads(ctx, st, seriesDir(c.series))
 	objects, err := st.List(ctx, seriesDir(c.series))
 	if err != nil {
 		return err

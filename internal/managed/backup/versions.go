@@ -122,6 +122,44 @@ func (s *s3Store) versionID(ctx context.Context, key string) (id string, err err
 	return id, s.explain(key, err)
 }
 
+// errNotImplemented is the response of a store to a request that it does not know. Cloudflare's R2 has no versions.
+var errNotImplemented = errors.New("NotImplemented")
+
+// googleEndpoint has buckets that keep deleted objects for a time, by default seven days. No list of S3 shows these.
+const googleEndpoint = "storage.googleapis.com"
+
+// view is a store that lists all that it can be made to show.
+type view struct {
+	Store
+	dirs        []string
+	hasVersions bool   // it also lists what the bucket keeps after its deletion
+	mayHide     string // why it may keep more than it lists, or ""
+}
+
+func widestView(ctx context.Context, st Store) (v view, err error) {
+	bucket, err := bucketOf(st)
+	if err != nil {
+		return v, err
+	}
+	if bucket != nil {
+		v.Store = bucket.AsOf(time.Now().AddDate(1, 0, 0)) // whatever the bucket's clock says
+		v.dirs, err = v.Dirs(ctx)
+		v.hasVersions = err == nil
+		switch {
+		case strings.HasPrefix(bucket.cfg.Endpoint, googleEndpoint):
+			v.mayHide = "Google's buckets can keep deleted objects that no list shows"
+		case err != nil && !errors.Is(err, errNotImplemented):
+			v.mayHide = "the versions of its objects cannot be listed: " + err.Error()
+		}
+	}
+	if v.hasVersions {
+		return v, nil
+	}
+	v.Store = st
+	v.dirs, err = st.Dirs(ctx)
+	return v, err
+}
+
 // Version is a manifest that a bucket keeps. A manifest is written last, so the store as of that time has
 // the backup's files, whatever happened to them later.
 type Version struct {
@@ -164,6 +202,9 @@ func Hidden(ctx context.Context, st Store) ([]Version, error) {
 		return nil, err
 	}
 	names, err := bucket.AsOf(time.Now()).Dirs(ctx)
+	if errors.Is(err, errNotImplemented) {
+		return nil, nil
+	}
 	if err != nil {
 		return nil, err
 	}

@@ -18,6 +18,8 @@ const (
 	ConditionQuorumAtRisk      = "QuorumAtRisk"
 	ConditionUpgradeAvailable  = "UpgradeAvailable"
 	ConditionWaitingForMembers = "WaitingForMembers"
+	// ConditionBackupOffServer exists, and is False, while the store of a network's schedule is on the server's own disk.
+	ConditionBackupOffServer = "BackupOffServer"
 	// ConditionLogsExported exists only while the server exports nodes' log lines.
 	ConditionLogsExported = "LogsExported"
 	// ConditionNodesAllowed is False while the join policy would refuse a node that runs, for example
@@ -252,6 +254,7 @@ var notable = map[string]struct{ status, severity string }{
 	ConditionStalled:           {"True", SeverityWarning},
 	ConditionSurvivesReboot:    {"False", SeverityWarning},
 	ConditionWaitingForMembers: {"True", SeverityWarning},
+	ConditionBackupOffServer:   {"False", SeverityInfo},
 	ConditionConfidential:      {"False", SeverityInfo},
 	ConditionProgressing:       {"True", SeverityInfo},
 	ConditionUpgradeAvailable:  {"True", SeverityInfo},

@@ -7,19 +7,20 @@ import (
 
 // Codes of errors that clients see. docs/reference/errors.md describes each.
 const (
-	CodeBackupDamaged       = "BackupDamaged"
-	CodeBackupLocked        = "BackupLocked"
-	CodeBackupStoreFailed   = "BackupStoreFailed"
-	CodeBackupNotFound      = "BackupNotFound"
-	CodeInvalidBackupStore  = "InvalidBackupStore"
-	CodeAlreadyExists       = "ResourceAlreadyExists"
-	CodeGroupBeingDeleted   = "ResourceGroupBeingDeleted"
-	CodeGroupLocation       = "InvalidResourceGroupLocation"
-	CodeInvalidContent      = "InvalidRequestContent"
-	CodeOperationNotAllowed = "OperationNotAllowed"
-	CodeOperationPreempted  = "OperationPreempted"
-	CodePreconditionFailed  = "PreconditionFailed"
-	CodeQuotaExceeded       = "QuotaExceeded"
+	CodeBackupDamaged        = "BackupDamaged"
+	CodeBackupLocked         = "BackupLocked"
+	CodeBackupStoreFailed    = "BackupStoreFailed"
+	CodeBackupNotFound       = "BackupNotFound"
+	CodeInvalidBackupStore   = "InvalidBackupStore"
+	CodeAlreadyExists        = "ResourceAlreadyExists"
+	CodeGroupBeingDeleted    = "ResourceGroupBeingDeleted"
+	CodeGroupLocation        = "InvalidResourceGroupLocation"
+	CodeInvalidContent       = "InvalidRequestContent"
+	CodeOperationNotAllowed  = "OperationNotAllowed"
+	CodeOperationPreempted   = "OperationPreempted"
+	CodePreconditionFailed   = "PreconditionFailed"
+	CodeQuotaExceeded        = "QuotaExceeded"
+	CodeRestoreUndoesErasure = "RestoreUndoesErasure"
 )
 
 // Codes of the errors with which operations end.
@@ -27,6 +28,7 @@ const (
 	CodeCanceled                   = "OperationCanceled"
 	CodeConstitutionDeniesOperator = "ConstitutionDeniesOperator"
 	CodeConstitutionInvalid        = "ConstitutionInvalid"
+	CodeFinalBackupFailed          = "FinalBackupFailed"
 	CodeFirstNodeFailed            = "FirstNodeFailed"
 	CodeNativeApplication          = "NativeApplication"
 	CodeNoNodeRuns                 = "NoNodeRuns"

@@ -175,6 +175,15 @@ type BackupPolicy struct {
 	Continuous bool `json:"continuous,omitempty"`
 }
 
+// DefaultBackupPolicy returns the policy of a new network.
+func DefaultBackupPolicy() BackupPolicy { return BackupPolicy{Every: 24 * time.Hour, Keep: 7} }
+
+// The final backup of a deleted network is kept for this time.
+const (
+	FinalBackupDays = 7
+	FinalBackupKept = FinalBackupDays * 24 * time.Hour
+)
+
 // RestoreSource identifies a backup to restore, or the disks of a deleted network.
 type RestoreSource struct {
 	Target string `json:"target,omitempty"` // address of the backup store; "" stands for the server's own directory
@@ -284,6 +293,8 @@ type Identity struct {
 	// known only from a restored ledger.
 	From  time.Time `json:"from,omitzero"`
 	Until time.Time `json:"until,omitzero"`
+	// KeptUpTo is the last entry of this service that the present ledger has too, or 0 if that is not known.
+	KeptUpTo uint64 `json:"keptUpTo,omitempty"`
 }
 
 // ServiceKey returns the name of the key in a service's certificate, or "" for an invalid one.
@@ -395,6 +406,19 @@ type BackupRecord struct {
 	Damage string `json:"damage,omitempty"`
 	// NoRecoveryShares: the service was not open yet, so nobody could open a restored one.
 	NoRecoveryShares bool `json:"noRecoveryShares,omitempty"`
+	// ExpiresAt is set for the final backup of a deleted network. The server deletes that backup then.
+	ExpiresAt time.Time `json:"expiresAt,omitzero"`
+	// Erased is the entry up to which retention has erased the backup, as the manifest says. It is not stored.
+	Erased uint64 `json:"-"`
+
+	// Only the lists of the API have the following.
+
+	// NetworkDeleted: the backup's network was deleted. A later network may have its name.
+	NetworkDeleted bool `json:"networkDeleted,omitempty"`
+	// BlocksErasure: the backup may have what members have voted to erase.
+	BlocksErasure bool `json:"blocksErasure,omitempty"`
+	// RestoreWarning says what a restore would undo of the members' retention, or is "".
+	RestoreWarning string `json:"restoreWarning,omitempty"`
 }
 
 // Postdated reports whether a stored time lies in the future, so that its age is not known. The clock was

@@ -108,7 +108,7 @@ const (
 	StepSetAsideNode = "SetAsideNode"
 )
 
-// StepHorizonBack is the step of a restore that only warns, in its message, of a backup from before the last move of the horizon.
+// StepHorizonBack is the step of a restore that only says, in its message, what it undoes of the members' retention.
 const StepHorizonBack = "MoveHorizonBack"
 
 // RemovedNode returns the ordinal of the node that the step removes. ok is false for other steps.
@@ -164,6 +164,11 @@ type BackupInput struct {
 	Early bool `json:"early,omitempty"`
 }
 
+// DeleteInput is the Input of KindDelete.
+type DeleteInput struct {
+	SkipFinalBackup bool `json:"skipFinalBackup,omitempty"`
+}
+
 // RestoreInput is the Input of KindRestore and KindRehearse.
 type RestoreInput struct {
 	RestoreSource
@@ -194,7 +199,7 @@ type ReplaceInput struct {
 	Ordinal int `json:"ordinal"`
 }
 
-// MessageResult is the Result of KindBackup and KindRestore, in the form that Azure's clients
+// MessageResult is the Result of KindBackup, KindRestore and KindDelete, in the form that Azure's clients
 // expect.
 type MessageResult struct {
 	Message string        `json:"message"`

@@ -8,6 +8,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"strings"
 	"time"
 )
 
@@ -276,6 +277,36 @@ func (s *Store) DeletedNetwork(ctx context.Context, id NetworkID) (Network, time
 	err = errors.Join(json.Unmarshal([]byte(tags), &n.Tags), json.Unmarshal(plain, &n.Desired), readStatus(status, &n.Status),
 		parseTimes([]string{deleted}, &at))
 	return n, at, err
+}
+
+// Deleted is the last state of a deleted network.
+type Deleted struct {
+	Network
+	At time.Time
+}
+
+// DeletedNetworks returns all that DeletedNetwork can return. Their IDs are in lower case.
+func (s *Store) DeletedNetworks(ctx context.Context) ([]Deleted, error) {
+	var keys string
+	err := s.read.QueryRowContext(ctx, `SELECT coalesce(group_concat(key, ' '), '') FROM deleted_networks`).Scan(&keys)
+	if err != nil {
+		return nil, err
+	}
+	var all []Deleted
+	for key := range strings.FieldsSeq(keys) {
+		var id NetworkID
+		id.Subscription, key, _ = strings.Cut(key, "/")
+		id.Group, id.Name, _ = strings.Cut(key, "/")
+		n, at, err := s.DeletedNetwork(ctx, id)
+		if errors.Is(err, ErrNotFound) {
+			continue
+		}
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, Deleted{n, at})
+	}
+	return all, nil
 }
 
 // requireRow returns ErrNotFound if a write has changed no row.

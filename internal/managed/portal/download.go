@@ -1,6 +1,7 @@
 package portal
 
 import (
+	"context"
 	"errors"
 	"net/http"
 	"strings"
@@ -22,11 +23,7 @@ func (p *Portal) downloadBackup(w http.ResponseWriter, r *http.Request) error {
 	if p.c.BackupStore == nil {
 		return &problem{http.StatusNotFound, "NoDownload", "This service offers no downloads of backups. Read the backup store directly."}
 	}
-	st, err := p.c.BackupStore(n)
-	if err != nil {
-		return err
-	}
-	m, err := backup.Read(r.Context(), st, r.PathValue("share"))
+	st, m, err := p.findBackup(r.Context(), n, r.PathValue("share"))
 	if errors.Is(err, backup.ErrNotFound) || err == nil && !strings.EqualFold(m.Network, n.ID.ResourceID()) {
 		return &problem{http.StatusNotFound, "BackupNotFound", "The network has no such backup."}
 	}
@@ -49,6 +46,25 @@ func (p *Portal) downloadBackup(w http.ResponseWriter, r *http.Request) error {
 		panic(http.ErrAbortHandler) // so that the browser does not take a part for the whole
 	}
 	return nil
+}
+
+// findBackup looks in the network's store, and then in the default one.
+func (p *Portal) findBackup(ctx context.Context, n model.Network, name string) (backup.Store, *backup.Manifest, error) {
+	st, err := p.c.BackupStore(n)
+	if err != nil {
+		return nil, nil, err
+	}
+	m, err := backup.Read(ctx, st, name)
+	if !errors.Is(err, backup.ErrNotFound) || n.Desired.Backup.Target == "" {
+		return st, m, err
+	}
+	n.Desired.Backup.Target = ""
+	st, unopened := p.c.BackupStore(n)
+	if unopened != nil { // there may be no default store
+		return nil, nil, err
+	}
+	m, err = backup.Read(ctx, st, name)
+	return st, m, err
 }
 
 // deadlineWriter extends the time for a response while its client reads.

@@ -239,6 +239,8 @@ func (p *Portal) measurements(_ http.ResponseWriter, r *http.Request, n model.Ne
 
 type backupList struct {
 	Backups []model.BackupRecord `json:"backups"`
+	// FinalBackupDays is how long a deletion keeps a final backup, or 0 if it makes none.
+	FinalBackupDays int `json:"finalBackupDays"`
 }
 
 func (p *Portal) backups(_ http.ResponseWriter, r *http.Request, n model.Network) (*backupList, error) {
@@ -265,15 +267,17 @@ func (p *Portal) backups(_ http.ResponseWriter, r *http.Request, n model.Network
 	own := []model.BackupRecord{}
 	for _, b := range all {
 		// By the network: another's name may begin with this one's.
-		if strings.EqualFold(b.Network, n.ID.ResourceID()) && (!b.Continuous || b.Damage != "") {
+		if strings.EqualFold(b.Network, n.ID.ResourceID()) || b.NetworkDeleted && n.Status.BlocksErasure(b) {
 			if then, ok := made[b.Share]; ok && b.Damage == "" && b.Seqno == then.Seqno {
 				b.View, b.VerifiedAt = then.View, then.VerifiedAt
 			}
-			b.Target = "" // may hold a token
+			if !strings.HasPrefix(b.Target, "store:") {
+				b.Target = "" // may hold a token
+			}
 			own = append(own, b)
 		}
 	}
-	return &backupList{own}, nil
+	return &backupList{own, p.c.ARM.FinalBackupDays()}, nil
 }
 
 // made returns the backups of a network as the operations that made them knew them, by their

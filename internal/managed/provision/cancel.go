@@ -252,7 +252,16 @@ func (w *worker) undoDelete(ctx context.Context) (string, error) {
 		return "", errTooLate
 	}
 	left := "Nothing of the network was removed."
-	if gone := w.removedNodes(); len(gone) > 0 {
+	gone := w.removedNodes()
+	began := slices.ContainsFunc(w.op.Steps, func(s model.OperationStep) bool { return s.Name == string(plan.StepFinalBackup) })
+	if began && len(gone) == 0 {
+		w.m.backups.DropFinal(ctx, w.net, *w.op)
+		w.op.Result = nil
+	}
+	if began && !w.seen.AnyAlive() && w.net.Desired.RunningState != model.RunningPaused {
+		left += " Its nodes were stopped, so it needs a recovery."
+	}
+	if len(gone) > 0 {
 		left = fmt.Sprintf("Nodes removed with their data: %s. If the others are not a majority, recover the network (synod network recover %s).", strings.Join(gone, ", "), w.id.Name)
 	}
 	return left, w.changeDesired(ctx, func(d *model.Desired) { d.Deleted = false })

@@ -2,10 +2,10 @@ package provision
 
 import (
 	"context"
-	"fmt"
 	"slices"
 	"strings"
 
+	"synod/internal/crypto/identity"
 	"synod/internal/managed/model"
 	"synod/internal/managed/provision/backupjob"
 	"synod/internal/managed/provision/driver"
@@ -42,41 +42,46 @@ func (w *worker) tellIfHorizonMovesBack(ctx context.Context, s backupjob.Stage) 
 	if err != nil { // a restore must not fail for a warning
 		w.logError(ctx, "failed to find the network of the backup", err)
 	}
-	horizon := undoneHorizon(w.net.Status, networks, s)
-	if horizon == 0 {
+	b := model.BackupRecord{Service: model.ServiceKey(s.Service), Seqno: s.Entries}
+	warning := w.net.Status.RestoreWarning(b)
+	for _, n := range networks {
+		if warning == "" && slices.Contains(n.Status.OwnServices(), b.Service) {
+			warning = n.Status.RestoreWarning(b)
+		}
+	}
+	if warning == "" {
 		return
 	}
-	message := fmt.Sprintf("the backup is from before the horizon moved to entry %d, so the restore brings back transactions and rows that were erased. "+
-		"Deletions and votes after the backup are lost: repeat them", horizon)
-	w.recordStep(ctx, plan.Step{Kind: model.StepHorizonBack, Ordinal: -1}, model.OperationSucceeded, message)
+	w.recordStep(ctx, plan.Step{Kind: model.StepHorizonBack, Ordinal: -1}, model.OperationSucceeded, warning+" Deletions and votes after the backup are lost: repeat them")
 }
 
-// undoneHorizon returns the horizon that has moved since a backup, or 0. It is that of the network that the restore
-// replaces, or else that of the network that the backup comes from.
-func undoneHorizon(replaced model.Status, networks []model.Network, s backupjob.Stage) uint64 {
-	key := model.ServiceKey(s.Service)
-	var votes []model.Retention
-	if slices.Contains(slices.Concat(replaced.OwnServices(), replaced.Inherited), key) {
-		votes = append(votes, replaced.Retention.OrZero())
-	}
-	for _, n := range networks {
-		if slices.Contains(n.Status.OwnServices(), key) {
-			votes = append(votes, n.Status.Retention.OrZero())
+// recordForks records up to where the ledgers of earlier services are part of the present one.
+func recordForks(s *model.Status, origin uint64) {
+	s.PreviousIdentities = slices.Clone(s.PreviousIdentities) // a backup may be reading them
+	for i := range s.PreviousIdentities {
+		previous := &s.PreviousIdentities[i]
+		if origin > 1 && (previous.KeptUpTo == 0 || previous.KeptUpTo >= origin) {
+			previous.KeptUpTo = origin - 1
 		}
 	}
-	for _, voted := range votes {
-		if s.Entries < voted.RecordedAt {
-			return voted.Horizon
+}
+
+// recordAbandoned marks the services that a restored ledger lacks. Only their first entry is known to be in it.
+func recordAbandoned(s *model.Status, restored backupjob.Stage) {
+	for i := range s.PreviousIdentities {
+		previous := &s.PreviousIdentities[i]
+		isIt := func(certificate string) bool { return identity.SameKey(certificate, previous.Certificate) }
+		if !isIt(restored.Service) && !slices.ContainsFunc(restored.Previous, isIt) {
+			previous.KeptUpTo = 1
 		}
 	}
-	return 0
 }
 
 // horizonNote returns what the result of a restore with these steps says of the horizon.
 func horizonNote(steps []model.OperationStep) string {
 	for _, s := range steps {
 		if strings.HasPrefix(s.Name, model.StepHorizonBack) {
-			return "; " + s.Message
+			return ". " + s.Message
 		}
 	}
 	return ""

@@ -51,6 +51,8 @@ func (w *worker) takeStep(ctx context.Context, s plan.Step) error {
 		return w.checkDisks(ctx)
 	case plan.StepPause:
 		return w.stopNodes(ctx)
+	case plan.StepFinalBackup:
+		return w.keepFinalBackup(ctx)
 	case plan.StepTakeDown:
 		return w.takeDown(ctx)
 	case plan.StepFetch:
@@ -228,8 +230,7 @@ func (w *worker) removeNode(ctx context.Context, s plan.Step) error {
 	return w.deleteDisk(ctx, s.Ordinal)
 }
 
-// stopNodes stops all nodes: followers first, the primary last, so that their ledgers differ as
-// little as possible. It takes a snapshot before, so that the network resumes faster.
+// stopNodes stops all nodes. It takes a snapshot before, so that the network resumes faster.
 func (w *worker) stopNodes(ctx context.Context) error {
 	if c, err := w.dialPrimary(); err == nil && w.seen.Service.Status == tables.ServiceOpen && !w.seen.HasOldNodes() {
 		acting, cancel := context.WithTimeout(ctx, actTimeout)
@@ -245,6 +246,11 @@ func (w *worker) stopNodes(ctx context.Context) error {
 			w.logError(ctx, "failed to store network status", err)
 		}
 	}
+	return w.stopInOrder(ctx)
+}
+
+// stopInOrder stops the followers first and the primary last, so that their ledgers differ as little as possible.
+func (w *worker) stopInOrder(ctx context.Context) error {
 	w.watcher.Close() // a node that stops waits for idle connections
 	for _, primary := range []bool{false, true} {
 		for _, n := range slices.Backward(w.seen.Nodes) {

@@ -65,6 +65,8 @@ type Options struct {
 	// Stores are the allowed backup stores. Scratch is a directory for temporary copies of backups.
 	Stores  backup.Policy
 	Scratch string
+	// Deleted lists the deleted networks. If it is nil, no final backup expires.
+	Deleted func(context.Context) ([]model.Deleted, error)
 
 	// Entra is the cloud of new ledgers' Entra users.
 	Entra Entra
@@ -130,7 +132,7 @@ func New(o Options) (*Manager, error) {
 	o.Operator.WarnUnlessPolling(o.Log)
 	m := &Manager{o: o, host: host, workers: map[string]*worker{}, backups: backupjob.New(backupjob.Options{
 		Store: o.Store, Driver: o.Driver, Operator: o.Operator, Releases: o.Releases, Log: o.Log, Now: o.Now,
-		Key: o.Key, Hosts: o.Hosts, Stores: o.Stores, Scratch: o.Scratch,
+		Key: o.Key, Hosts: o.Hosts, Stores: o.Stores, Scratch: o.Scratch, Deleted: o.Deleted,
 	})}
 	m.o.Handlers = map[string]Handler{model.KindBackup: m.backups.Backup, model.KindRehearse: m.backups.Rehearse}
 	maps.Copy(m.o.Handlers, o.Handlers)

@@ -32,6 +32,10 @@ func (w *worker) observe(ctx context.Context) error {
 	if o.KeptReason, o.KeptMessage, err = w.m.o.Driver.KeptDisks(ctx, w.name, startedEmpty); err != nil {
 		return err
 	}
+	o.OwesFinalBackup, err = w.owesFinalBackup(ctx)
+	if err != nil {
+		return err
+	}
 	o.OpenRefused, o.SetAside, o.NotJoined = w.openRefused, w.net.Status.SetAside, w.notJoined
 	o.Retention, o.Erases = w.net.Status.Retention, erasure.SubjectOf(w.net.Desired.Kind == model.KindLedger)
 	o.HasOldDisks = true // until the driver has told

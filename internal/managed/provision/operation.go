@@ -85,6 +85,10 @@ func (w *worker) completeOperation(ctx context.Context) error {
 	if w.op == nil || w.net.Desired.Deleted {
 		return nil
 	}
+	if w.op.Kind == model.KindDelete {
+		w.failOperation(ctx, errDeletionAbandoned)
+		return nil
+	}
 	s := &w.net.Status
 	s.ProvisioningState = model.StateSucceeded
 	if w.seen.TargetKnown && !w.seen.LeavesOldRelease && w.net.Desired.RunningState != model.RunningPaused {
@@ -161,8 +165,8 @@ func (w *worker) failOperation(ctx context.Context, why *model.Error) {
 	}
 	w.m.o.Log.ErrorContext(ctx, "operation failed", "network", w.name, "code", why.Code, "err", why.Message)
 	w.net.Status.ProvisioningState = model.StateFailed
-	if !fresh && w.restoring() {
-		w.net.Status.ProvisioningState = model.StateSucceeded // the restore changed nothing
+	if !fresh && (w.restoring() || why.Code == model.CodeFinalBackupFailed) {
+		w.net.Status.ProvisioningState = model.StateSucceeded // the operation changed nothing
 	}
 	if fresh && kept == "" {
 		w.net.Status.Nodes, w.net.Status.ServiceCertificate, w.net.Status.ServiceStatus = nil, "", ""

@@ -24,6 +24,9 @@ func (w *worker) reportStatus(ctx context.Context, steps []plan.Step) {
 		w.recordLeak(o)
 		s.ServiceStatus = string(o.Service.Status)
 	}
+	if o.Service.Status == tables.ServiceOpen {
+		recordForks(s, o.Service.Origin)
+	}
 	if o.Service.Known || !o.AnyAlive() {
 		s.Nodes = w.watcher.StatusOf(o)
 		if w.net.Desired.RunningState == model.RunningPaused {

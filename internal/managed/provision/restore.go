@@ -135,6 +135,7 @@ func (w *worker) adoptBackup(ctx context.Context) error {
 		w.recordPreviousIdentity(w.m.o.Now())
 	}
 	status.PreviousIdentities = mergeIdentities(status.PreviousIdentities, s.Previous)
+	recordAbandoned(status, s)
 	status.ServiceCertificate, status.ServiceStatus, status.Nodes = s.Service, "", nil
 	status.RestoredBy = w.op.ID
 	status.Retention = nil // the restored service tells its own

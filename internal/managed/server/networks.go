@@ -35,8 +35,10 @@ type Networks struct {
 	FindBackup  func(ctx context.Context, address, name string) (model.BackupRecord, error)
 	BackupFiles azure.BackupFiles
 	Ledger      func(ctx context.Context, n model.Network) (backup.Source, error)
-	// AllowCopy is that of azure.Config.
-	AllowCopy func(ctx context.Context, from, to model.NetworkID, service string) error
+	// BackupPolicy, Deleted and AllowCopy are those of azure.Config.
+	BackupPolicy model.BackupPolicy
+	Deleted      func(ctx context.Context) ([]model.Deleted, error)
+	AllowCopy    func(ctx context.Context, from, to model.NetworkID, service string) error
 	// AskNode reads a path of the node at an address, as a member.
 	AskNode func(ctx context.Context, n model.Network, address, path string) ([]byte, error)
 	// Polling returns the result of member.Operator.Polling.
@@ -171,4 +173,22 @@ func (r *running) forgetDeleted(ctx context.Context, all []model.Network) {
 	if err := errors.Join(r.store.ForgetInvitations(ctx, all), r.decisions.Keep(ctx, exists)); err != nil && ctx.Err() == nil {
 		r.log.WarnContext(ctx, "failed to remove the invitations and proposals of deleted networks; retrying", "err", err.Error())
 	}
+}
+
+// backupsFor lists the backups in a network's store, and then those in the default one. That has the backups from before
+// the network got its own.
+func (n *Networks) backupsFor(ctx context.Context, network model.Network) ([]model.BackupRecord, error) {
+	target := network.Desired.Backup.Target
+	all, err := n.ListBackups(ctx, target)
+	if err != nil || target == "" || !n.Stores.HasDefault() {
+		return all, err
+	}
+	earlier, err := n.ListBackups(ctx, "store:default")
+	for _, b := range earlier {
+		if !slices.ContainsFunc(all, func(other model.BackupRecord) bool { return other.Share == b.Share }) {
+			all = append(all, b)
+		}
+	}
+	slices.SortStableFunc(all, func(a, b model.BackupRecord) int { return b.At.Compare(a.At) })
+	return all, err
 }

@@ -235,7 +235,7 @@ func (s *Server) open(ctx context.Context, r *running) (*tls.Config, error) {
 		},
 		Logs: r.logs, Measurements: r.measurements,
 		MetricLabels: n.MetricLabels, Scraper: telemetry.NewScraper(n.MetricLabels), Exporter: r.exporter,
-		ListBackups: n.ListBackups, FindBackup: n.FindBackup, BackupFiles: n.BackupFiles, AllowCopy: n.AllowCopy,
+		ListBackups: n.ListBackups, FindBackup: n.FindBackup, BackupFiles: n.BackupFiles, AllowCopy: n.AllowCopy, BackupPolicy: n.BackupPolicy, Deleted: n.Deleted,
 		CheckRelease:     func(name, kind string) error { return s.checkRelease(n.Releases, name, kind) },
 		CheckApplication: checkApplication,
 	})
@@ -273,7 +273,7 @@ func (s *Server) openProvision(ctx context.Context, r *running) (*Networks, erro
 	options := provision.Options{
 		Store: r.store, Driver: nodes, Operator: operator, Releases: releases, Log: s.log, Sizes: r.history.Sizes,
 		EndpointBind: at.Bind, EndpointHost: at.Host, Hosts: r.used.Networks, SharedPort: r.shared, PortsFrom: portsFrom, PortsTo: portsTo,
-		Stores: stores, Scratch: s.path("scratch"), MinimumTCB: s.Config.Nodes.Machine.MinimumTCB,
+		Stores: stores, Scratch: s.path("scratch"), Deleted: r.store.DeletedNetworks, MinimumTCB: s.Config.Nodes.Machine.MinimumTCB,
 		Lifetimes:   plan.Lifetimes{Node: seconds(s.Config.Certificates.NodeSeconds), Service: seconds(s.Config.Certificates.ServiceSeconds)},
 		IdentityURI: func(id model.NetworkID) string { return r.url + "/ledgerIdentity/" + id.Name },
 	}
@@ -293,6 +293,7 @@ func (s *Server) openProvision(ctx context.Context, r *running) (*Networks, erro
 		Store: r.store, Releases: releases, Stores: stores, ListBackups: backups.List, FindBackup: backups.Find, BackupFiles: backups, Ledger: backups.LedgerNow,
 		LogFiles: func(_ context.Context, n model.Network) (map[int]string, error) { return r.logFiles(n.ID.Name) }, Run: manager.Run, AskNode: backups.AskNode,
 		Polling: func(context.Context) []client.Option { return operator.Polling() }, Freshness: ownFreshness(),
+		BackupPolicy: model.DefaultBackupPolicy(), Deleted: r.store.DeletedNetworks,
 	}, nil
 }
 
@@ -339,9 +340,7 @@ func (s *Server) openPortal(r *running, config *tls.Config) error {
 			return backupjob.StoreOf(st, n.ID), nil
 		},
 		Releases: r.networks.releasesFor, Alerts: r.alerts, Notifier: r.notifier, Decisions: r.decisions, OpenProposals: r.votes.Open, URL: r.url + "/portal/",
-		Backups: func(ctx context.Context, n model.Network) ([]model.BackupRecord, error) {
-			return r.networks.ListBackups(ctx, n.Desired.Backup.Target)
-		},
+		Backups: r.networks.backupsFor,
 	})
 	return err
 }

@@ -25,14 +25,18 @@ func (l *Log) PrunedTo() synod.SeqNo {
 	return l.pruned
 }
 
-// Prune drops the entries up to upTo that are not kept from the committed files in the main directory. This cannot be
+// Prune drops the entries up to upTo that are not kept from the committed files. This cannot be
 // undone: the caller must have a snapshot at or after upTo. Appends and reads go on meanwhile. After a crash, each
 // range is on disk in its old file, its new file or both.
+//
+// A file in a read-only directory stays, and the main directory gets its pruned copy. Its owner can then remove it,
+// although it had the only copy of the entries that are kept.
 //
 // If a file cannot be pruned, Prune goes on with the others, and then returns the error. Sweep reports what is left.
 func (l *Log) Prune(ctx context.Context, upTo synod.SeqNo) error {
 	var first error
 	failed := 0
+	l.missing(0) // searches the read-only directories again
 	for _, name := range l.prunable(upTo) {
 		err := l.pruneFile(ctx, name, upTo)
 		if ctx.Err() != nil {
@@ -61,15 +65,34 @@ func (l *Log) Prunable(upTo synod.SeqNo) bool { return len(l.prunable(upTo)) > 0
 func (l *Log) prunable(upTo synod.SeqNo) (names []Name) {
 	l.mu.RLock()
 	defer l.mu.RUnlock()
-	for _, c := range l.chunks {
-		if c.start > upTo {
-			break
-		}
-		if c.dir == l.cfg.Dir && c.name.Committed && !c.name.Recovery && c.name.PrunedTo(upTo) != c.name {
-			names = append(names, c.name)
+	for _, list := range [][]*chunk{l.late.chunks, l.chunks} {
+		for _, c := range list {
+			if c.start > upTo {
+				break
+			}
+			if c.name.Committed && !c.name.Recovery && c.name.PrunedTo(upTo) != c.name && l.reads(c.name) {
+				names = append(names, c.name)
+			}
 		}
 	}
 	return names
+}
+
+// reads reports whether the log reads a file with this name, in its main directory or in a read-only one. The caller holds mu.
+func (l *Log) reads(name Name) bool {
+	c := l.late.find(name.Start)
+	i, found := slices.BinarySearchFunc(l.chunks, name.Start, holds)
+	if found {
+		c = l.chunks[i]
+	}
+	return c != nil && c.name == name && (c.dir == l.cfg.Dir || !c.aside && slices.Contains(l.cfg.ReadOnlyDirs, c.dir))
+}
+
+// stillReads is reads for a caller without mu. The answer is final only if it holds wmu.
+func (l *Log) stillReads(name Name) bool {
+	l.mu.RLock()
+	defer l.mu.RUnlock()
+	return l.reads(name)
 }
 
 func (l *Log) pruneFile(ctx context.Context, name Name, upTo synod.SeqNo) error {
@@ -79,16 +102,22 @@ func (l *Log) pruneFile(ctx context.Context, name Name, upTo synod.SeqNo) error 
 		return ErrClosed
 	}
 	old := filepath.Join(l.cfg.Dir, name.String())
-	if !l.uses(old) {
+	if !l.stillReads(name) {
 		return nil // it was mended or moved meanwhile
 	}
-	from, err := l.fs.Open(old, false)
-	if errors.Is(err, fs.ErrNotExist) && l.isArchived(name) {
-		return nil
+	if !l.uses(old) {
+		err := l.lacks(name) // anybody may have put it into a read-only directory
+		if err != nil {
+			return err
+		}
+	}
+	from, _, err := l.OpenCommitted(name)
+	if errors.Is(err, ErrNotFound) {
+		err = ioError("open", old, fs.ErrNotExist)
 	}
 	if err != nil {
 		l.Suspect(name.Start)
-		return ioError("open", old, err)
+		return err
 	}
 	defer from.Close() //nolint:errcheck // it was only read
 
@@ -108,21 +137,11 @@ func (l *Log) pruneFile(ctx context.Context, name Name, upTo synod.SeqNo) error 
 	if err != nil {
 		return err
 	}
-	installed, err := l.install(unfinished, old, name.PrunedTo(upTo))
+	installed, err := l.install(unfinished, name, name.PrunedTo(upTo))
 	if err != nil || !installed {
 		return err
 	}
 	return l.removeReplaced(old)
-}
-
-// isArchived reports whether an operator has moved a file of the main directory to a read-only one.
-func (l *Log) isArchived(name Name) bool {
-	f, _, err := l.OpenCommitted(name)
-	if err != nil {
-		return false
-	}
-	_ = f.Close() // it was not used
-	return true
 }
 
 // writePruned makes a new file at path, and syncs it.
@@ -154,13 +173,13 @@ func (l *Log) removeUnfinished() {
 
 // install gives a pruned file its name, and lets readers use it in the place of the file old. It does nothing if a
 // Skip has moved that file during the copy.
-func (l *Log) install(unfinished, old string, name Name) (installed bool, err error) {
+func (l *Log) install(unfinished string, old, name Name) (installed bool, err error) {
 	l.wmu.Lock()
 	defer l.wmu.Unlock()
 	if err := l.writable(); err != nil {
 		return false, err
 	}
-	if !l.uses(old) {
+	if !l.stillReads(old) {
 		return false, nil
 	}
 	c := committedChunk(l.cfg.Dir, name)

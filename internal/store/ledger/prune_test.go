@@ -334,3 +334,27 @@ func TestPruneLeavesTheFilesOfAnUnfinishedRecovery(t *testing.T) {
 	open(t, ledger.Config{FS: disk})
 	wantNames(t, disk, "ledger_1-6.pruned_6", "ledger_7-14.committed.recovery.ignored")
 }
+
+func TestPruneCopiesWhatOnlyAReadOnlyDirectoryHas(t *testing.T) {
+	h := makeHistory(usual, 100)
+	for _, late := range []bool{false, true} {
+		disk := faultfs.New()
+		testkit.NoError(t, disk.MkdirAll("archive"))
+		testkit.NoError(t, h.open(t, ledger.Config{FS: disk}).Close())
+		const first = "/ledger_1-6.committed"
+		whole := disk.Files()[dir+first]
+		testkit.NoError(t, disk.Remove(dir+first))
+		if !late {
+			put(t, disk, "archive"+first, whole)
+		}
+		l := open(t, ledger.Config{FS: disk, ReadOnlyDirs: []string{"archive"}, After: 6})
+		if late {
+			put(t, disk, "archive"+first, whole)
+		}
+		testkit.NoError(t, l.Prune(t.Context(), 14))
+		wantLeft(t, l, 14, "archive"+first)
+		testkit.NoError(t, disk.Remove("archive"+first))
+		wantLeft(t, l, 14)
+		h.wantPruned(t, l, 14)
+	}
+}

@@ -180,6 +180,13 @@ func (l *Log) adopt(c *chunk) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.pruned = max(l.pruned, c.name.Pruned)
+	l.late.chunks = slices.DeleteFunc(slices.Clone(l.late.chunks), func(other *chunk) bool {
+		isSame := other.start == c.start && other.end == c.end
+		if isSame {
+			l.cache.drop(other)
+		}
+		return isSame
+	})
 	kept := make([]*chunk, 0, len(l.chunks)+1)
 	for _, other := range l.chunks {
 		if other.start >= c.start && other.end <= c.end {

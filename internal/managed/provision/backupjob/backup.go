@@ -129,16 +129,16 @@ func (r *Runner) rotateAndCopy(ctx context.Context, n model.Network, st backup.S
 	about := r.describeBackup(n)
 	about.Region, about.Scheduled, about.Through = in.RestoreRegion, in.Scheduled, synod.SeqNo(commit.seqno)
 	r.setRetention(ctx, n, &about, retention)
-	made, err := r.create(ctx, n, st, name, about, base)
+	src, err := r.Files(ctx, n)
+	if err != nil {
+		return nil, commit, err
+	}
+	made, err := r.create(ctx, n, st, name, about, base, src)
 	return made, commit, err
 }
 
 // create makes a backup. After an error, the copied files stay for another attempt, or for dropFailed.
-func (r *Runner) create(ctx context.Context, n model.Network, st backup.Store, name string, about backup.About, base *backup.Base) (*backup.Created, error) {
-	src, err := r.Files(ctx, n)
-	if err != nil {
-		return nil, err
-	}
+func (r *Runner) create(ctx context.Context, n model.Network, st backup.Store, name string, about backup.About, base *backup.Base, src backup.Source) (made *backup.Created, err error) {
 	about.Series, err = backup.Resume(ctx, st, name, about.Network)
 	if err != nil {
 		return nil, err

@@ -32,6 +32,7 @@ type search struct {
 
 	found   backup.Remains
 	failure string
+	hiding  string   // a store of the network that may keep deleted objects, and why
 	notes   []string // places that no search reaches
 }
 
@@ -50,6 +51,7 @@ func (r *Runner) searchAgain() {
 	defer r.mu.Unlock()
 	for key, state := range r.backups {
 		state.search.began = time.Time{}
+		state.search.asked = ""
 		r.backups[key] = state
 	}
 }
@@ -91,12 +93,20 @@ func (r *Runner) search(ctx context.Context, n model.Network, s *search) error {
 		return nil
 	}
 	lowest, objects := backup.Remains{Erased: wanted}, 0
+	owner, err := r.ownerOf(ctx, n)
+	if err != nil {
+		return err
+	}
+	hiding := ""
 	for _, st := range stores {
-		found, err := backup.Erase(ctx, st.Store, ownerOf(n), wanted)
+		found, err := backup.Erase(ctx, st.Store, owner, wanted)
 		if err != nil {
 			return fmt.Errorf("%s: %w", st.address, err)
 		}
 		objects += found.Objects
+		if found.MayHide != "" && (found.Objects > 0 || r.hasUsed(ctx, n, st)) {
+			hiding = st.address + " may keep deleted backups: " + found.MayHide
+		}
 		if found.Erased.SeqNo < lowest.Erased.SeqNo {
 			lowest = found
 			lowest.Holder += " (" + st.address + ")"
@@ -107,6 +117,7 @@ func (r *Runner) search(ctx context.Context, n model.Network, s *search) error {
 		return err
 	}
 	s.found = lowest
+	s.hiding = hiding
 	s.asked = asked
 	s.read = s.began
 	s.again = time.Duration(objects) * searchPausePerObject
@@ -137,19 +148,43 @@ func (r *Runner) searchedStores(n model.Network) (stores []searched, err error) 
 	return stores, nil
 }
 
-// ownerOf takes the backups of all services in a network's history for its own, also those from before a restore.
-func ownerOf(n model.Network) backup.Owner {
-	keys := []string{model.ServiceKey(n.Status.ServiceCertificate)}
-	for _, previous := range n.Status.PreviousIdentities {
-		keys = append(keys, model.ServiceKey(previous.Certificate))
+// hasUsed reports whether a network has had backups in a store, as far as the server knows.
+func (r *Runner) hasUsed(ctx context.Context, n model.Network, st searched) bool {
+	made, err := r.madeBy(ctx, n, st.Store, st.address)
+	return err != nil || len(made) > 0 || sameStore(st.address, n.Desired.Backup.Target)
+}
+
+// ownerOf takes the backups of all services in a network's history for its own, also those from before a restore. If it was
+// restored from a network that is gone, nobody else would erase that network's backups, whatever their names.
+func (r *Runner) ownerOf(ctx context.Context, n model.Network) (backup.Owner, error) {
+	networks, err := r.o.Store.Networks(ctx, model.Filter{})
+	if err != nil {
+		return backup.Owner{}, err
+	}
+	source := ""
+	if n.Desired.RestoreFrom != nil {
+		source = parseName(n.Desired.RestoreFrom.Share).network
+	}
+	isSource := func(other model.Network) bool {
+		return slices.ContainsFunc(other.Status.OwnServices(), func(key string) bool { return slices.Contains(n.Status.Inherited, key) })
+	}
+	if slices.ContainsFunc(networks, isSource) {
+		source = ""
 	}
 	return backup.Owner{
 		Network: n.ID.ResourceID(),
-		Named:   func(name string) bool { return strings.EqualFold(parseName(name).network, n.ID.Name) },
-		Has: func(m *backup.Manifest) bool {
-			return m.Service == "" || slices.Contains(keys, model.ServiceKey(m.Service))
+		Named: func(name string) bool {
+			network := parseName(name).network
+			return strings.EqualFold(network, n.ID.Name) || source != "" && strings.EqualFold(network, source)
 		},
-	}
+		Has: func(m *backup.Manifest) bool { return m.Service == "" || n.Status.HasHad(model.ServiceKey(m.Service)) },
+		Shared: func(m *backup.Manifest) synod.SeqNo {
+			if m == nil {
+				return synod.SeqNo(n.Status.SharedUpTo(""))
+			}
+			return synod.SeqNo(n.Status.SharedUpTo(model.ServiceKey(m.Service)))
+		},
+	}, nil
 }
 
 // unsearched names what the server knows to have had the network's data, and does not search.
@@ -199,7 +234,7 @@ func (r *Runner) hasUsedOtherStores(ctx context.Context, n model.Network, stores
 func (r *Runner) ReportErasure(n *model.Network, hasOldDisks bool) {
 	s := &n.Status
 	if s.Retention == nil {
-		s.Conditions = slices.DeleteFunc(slices.Clone(s.Conditions), func(c model.Condition) bool { return c.Type == model.ConditionHistoryErased })
+		s.Conditions = without(s.Conditions, model.ConditionHistoryErased)
 		return
 	}
 	last := r.backupState(n.ID).search
@@ -214,8 +249,7 @@ func (r *Runner) ReportErasure(n *model.Network, hasOldDisks bool) {
 	s.Conditions = replaceCondition(slices.Clone(s.Conditions), c, r.o.Now())
 }
 
-// historyErased is True if no copy has what members have voted to erase. With a period, the copies always lag behind
-// the horizon, so then any date will do.
+// historyErased is True if no copy has what members have voted to erase.
 func historyErased(what erasure.Subject, voted model.Retention, s search, hasOldDisks bool) model.Condition {
 	says := func(status, reason string, sentences ...string) model.Condition {
 		sentences = slices.DeleteFunc(append(sentences, voted.Obstacles), func(text string) bool { return text == "" })
@@ -238,6 +272,12 @@ func historyErased(what erasure.Subject, voted model.Retention, s search, hasOld
 		return says("Unknown", "NotChecked", onNoNode+".", "The backups are not checked yet.")
 	case s.found.Erased.SeqNo == 0:
 		return says("False", "InBackup", onNoNode+", but may still be in "+s.found.Holder+".")
+	case s.hiding != "" && uint64(s.found.Erased.SeqNo) >= voted.Needed():
+		return says("Unknown", "MayBeHidden", onNoNode+", but "+s.hiding+".")
+	case s.hiding != "" && s.found.Holder != "":
+		return says("False", "InBackup", onNoNode+", but may still be in "+s.found.Holder+".")
+	case s.hiding != "":
+		return says("False", "OnNodes")
 	}
 	all := s.found.Erased
 	if nodes.SeqNo < all.SeqNo {
@@ -250,12 +290,8 @@ func historyErased(what erasure.Subject, voted model.Retention, s search, hasOld
 	if len(s.notes) > 0 {
 		sentences = append(sentences, "Not checked: "+strings.Join(s.notes, "; ")+".")
 	}
-	needed := voted.UpTo
-	if voted.PeriodSeconds == 0 {
-		needed = max(needed, voted.Horizon)
-	}
 	switch {
-	case uint64(all.SeqNo) >= needed:
+	case uint64(all.SeqNo) >= voted.Needed():
 		return says("True", "Erased", sentences...)
 	case s.found.Holder != "":
 		return says("False", "InBackup", sentences...)

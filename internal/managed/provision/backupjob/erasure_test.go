@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"io"
+	"net/http"
+	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"strings"
@@ -153,6 +155,92 @@ func TestAMovingHorizonRenewsTheContinuousBackupSeldom(t *testing.T) {
 		})
 		if got := g.r.renewalDue(g.n); got != tt.want {
 			t.Errorf("%s: got %t, want %t", name, got, tt.want)
+		}
+	}
+}
+
+// erasedNow makes a search, and returns the reason of HistoryErased.
+func (g *rig) erasedNow() string {
+	g.r.searchAgain()
+	g.r.searchStores(g.t.Context(), g.n)
+	g.r.ReportErasure(&g.n, false)
+	return g.n.Condition(model.ConditionHistoryErased).Reason
+}
+
+func TestTemporaryFileOfAKilledBackupIsNamedOrRemoved(t *testing.T) {
+	t.Parallel()
+	g := newRig(t, model.BackupPolicy{})
+	st := g.st.Store
+	g.r.o.Stores.Named["default"] = st
+	m := g.backUp()
+	left := g.fileOf(m) + ".123.partial"
+	g.must(os.WriteFile(left, []byte("a deleted row"), 0o600))
+	g.must(backup.Delete(t.Context(), st, m.Name))
+	if _, err := os.Stat(left); err == nil {
+		t.Error("the file has outlasted the last backup of its series")
+	}
+
+	g.must(os.MkdirAll(filepath.Dir(left), 0o700))
+	g.must(os.WriteFile(left, []byte("a deleted row"), 0o600))
+	g.n.Status.Retention = &model.Retention{Horizon: 5, Erased: 5}
+	if got := g.erasedNow(); got != "InBackup" {
+		t.Errorf("got %s while the file may be growing", got)
+	}
+	g.must(os.Chtimes(left, time.Time{}, time.Now().Add(-time.Hour)))
+	got := g.erasedNow()
+	if _, err := os.Stat(left); err == nil || got != "Erased" {
+		t.Errorf("got %s and %v, want the abandoned file gone", got, err)
+	}
+}
+
+func TestBackupOfADiscardedHistoryIsNotErased(t *testing.T) {
+	t.Parallel()
+	const testdata = "../../../store/ledger/testdata/"
+	g := newRig(t, model.BackupPolicy{})
+	const snapshot = "snapshot_145_146.committed"
+	disk := &pruningDisk{stopped{dir: t.TempDir()}, t.TempDir()}
+	g.must(os.WriteFile(filepath.Join(disk.snapshots, snapshot), testkit.Must(os.ReadFile(testdata+"snapshots/"+snapshot)), 0o600))
+	g.must(os.CopyFS(disk.dir, os.DirFS(testdata+"ledger")))
+	g.n.Status.ServiceCertificate = backup.OpenService(t.Context(), disk.dir)
+	g.must(ledgertest.Prune(disk.dir, 100))
+	about := g.r.describeBackup(g.n)
+	about.Erased.SeqNo = 100
+	name := testkit.Must(backup.Append(t.Context(), g.st, nameAt(g.n, g.now), disk.Files("", nil), about)).Name
+
+	earlier := g.n.Status.ServiceCertificate
+	g.n.Status.ServiceCertificate = g.newService()
+	g.n.Status.Retention = &model.Retention{UpTo: 60, Horizon: 60, Erased: 60, Origin: 500}
+	for kept, want := range map[uint64]string{30: "InBackup", 60: "Erased"} {
+		g.n.Status.PreviousIdentities = []model.Identity{{Certificate: earlier, KeptUpTo: kept}}
+		if got := g.erasedNow(); got != want || g.n.Status.BlocksErasure(g.listed(name)) != (want == "InBackup") {
+			t.Errorf("after a restore up to entry %d: got %s, want %s", kept, got, want)
+		}
+	}
+}
+
+func TestStoreThatMayHideObjectsConcernsOnlyItsUsers(t *testing.T) {
+	t.Parallel()
+	for _, tt := range []struct {
+		versions     int // the status of a list of versions
+		target, want string
+	}{
+		{http.StatusNotImplemented, "store:bucket", "Erased"},
+		{http.StatusForbidden, "store:bucket", "MayBeHidden"},
+		{http.StatusForbidden, "", "Erased"},
+	} {
+		bucket := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			if r.URL.Query().Has("versions") {
+				w.WriteHeader(tt.versions)
+				return
+			}
+			io.WriteString(w, "<ListBucketResult></ListBucketResult>")
+		}))
+		t.Cleanup(bucket.Close)
+		g := newRig(t, model.BackupPolicy{Target: tt.target})
+		g.r.o.Stores.Named["bucket"] = testkit.Must(backup.Policy{S3: true}.Open("s3://K:S@bucket?region=r&endpoint=" + bucket.URL))
+		g.n.Status.Retention = &model.Retention{Horizon: 5, Erased: 5}
+		if got := g.erasedNow(); got != tt.want {
+			t.Errorf("%+v: got %+v", tt, g.n.Status.Conditions)
 		}
 	}
 }

@@ -21,7 +21,7 @@ func (g *rig) backUpWhenDue() string {
 	}
 	name, about := nameAt(g.n, g.now), g.r.describeBackup(g.n)
 	about.Scheduled = true
-	made, err := g.r.create(g.t.Context(), g.n, g.st, name, about, nil)
+	made, err := g.r.create(g.t.Context(), g.n, g.st, name, about, nil, oneFile)
 	g.must(err)
 	g.r.recordBackup(g.n, recordOf(made.Manifest, ""))
 	g.must(prune(g.t.Context(), g.st, g.n, name))

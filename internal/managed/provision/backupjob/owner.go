@@ -21,14 +21,15 @@ import (
 // nameTime is the form of the time in the name of a backup.
 const nameTime = "20060102-150405"
 
-// nameForm matches the results of Name and continuousChain: the network, and then a time or the beginning of a key's ID.
-var nameForm = regexp.MustCompile(`^(.+?)-(?:(\d{8}-\d{6})|live-([0-9a-f]{8})(?:-\d{1,5})?)$`)
+// nameForm matches the results of Name, finalName and continuousChain: the network, and then a time or the beginning of a key's ID.
+var nameForm = regexp.MustCompile(`^(.+?)-(?:(\d{8}-\d{6})(?:-final)?|live-([0-9a-f]{8})(?:-\d{1,5})?)$`)
 
 // backupName is the parsed name of a backup. It is zero if no server has chosen the name.
 type backupName struct {
 	network string
 	began   time.Time // zero for a continuous backup
 	key     string    // "" for any other
+	final   bool      // the last backup of a deleted network
 }
 
 func parseName(name string) backupName {
@@ -36,7 +37,7 @@ func parseName(name string) backupName {
 	if parts == nil {
 		return backupName{}
 	}
-	parsed := backupName{network: parts[1], key: parts[3]}
+	parsed := backupName{network: parts[1], key: parts[3], final: strings.HasSuffix(name, finalSuffix)}
 	if began, err := time.Parse(nameTime, parts[2]); err == nil {
 		parsed.began = began
 	}

@@ -10,7 +10,7 @@ import (
 	"synod/internal/store/tables"
 )
 
-// Report updates what the status of n says about backups: the last one, and the condition BackupRecent. It sends no
+// Report updates what the status of n says about backups: the last one, and two conditions. It sends no
 // request, so a store that hangs cannot keep an old status in place.
 func (r *Runner) Report(n *model.Network) {
 	state := r.backupState(n.ID)
@@ -25,11 +25,23 @@ func (r *Runner) Report(n *model.Network) {
 	if state.whole.Share != "" {
 		s.LastWholeBackup = state.whole.At
 	}
-	if s.MadeAt.IsZero() || (policy.Every == 0 && !policy.Continuous) {
-		s.Conditions = slices.DeleteFunc(slices.Clone(s.Conditions), func(c model.Condition) bool { return c.Type == model.ConditionBackupRecent })
+	promised := policy.Every > 0 || policy.Continuous
+	onOwnDisk := slices.Contains(r.onOwnDisk, cmp.Or(policy.Target, "store:default")) || state.survey.covers(*n) && state.survey.onOwnDisk
+	if promised && onOwnDisk {
+		s.Conditions = replaceCondition(s.Conditions, onServerDisk, r.o.Now())
+	} else {
+		s.Conditions = without(s.Conditions, model.ConditionBackupOffServer)
+	}
+	if s.MadeAt.IsZero() || !promised {
+		s.Conditions = without(s.Conditions, model.ConditionBackupRecent)
 		return
 	}
 	s.Conditions = replaceCondition(s.Conditions, r.backupRecent(*n, state), r.o.Now())
+}
+
+var onServerDisk = model.Condition{
+	Type: model.ConditionBackupOffServer, Status: "False", Reason: "OnServerDisk",
+	Message: "backups are only on the server's own disk, and would be lost with it",
 }
 
 // shownBackups returns the backups among which the status names the newest. Some records may be zero.
@@ -63,6 +75,10 @@ func lastBackup(n model.Network, state backupState, now time.Time) (last *model.
 func (r *Runner) backupRecent(n model.Network, state backupState) model.Condition {
 	if n.Status.ServiceStatus == string(tables.ServiceOpening) {
 		return notRecent(model.ReasonNoRecoveryShares, "nobody could open a restored service: members get their recovery shares when the service opens")
+	}
+	hasNone := (state.survey.whole.Share == "" || !state.survey.covers(n)) && state.survey.unusable.Damage == "" && state.survey.failure == "" && state.failure == ""
+	if hasNone && firstAfter(n) > 0 && r.within(n.Status.MadeAt, firstAfter(n)+firstWithin) {
+		return notRecent(model.ReasonFirstBackup, "the first scheduled backup begins at "+shownTime(n.Status.MadeAt.Add(firstAfter(n))))
 	}
 	faults := []model.Condition{r.surveyFault(n, state.survey)}
 	if n.Desired.Backup.Continuous {
@@ -156,6 +172,10 @@ func unknown(reason, message string) model.Condition {
 }
 
 func shownTime(t time.Time) string { return t.UTC().Format(time.RFC3339) }
+
+func without(all []model.Condition, kind string) []model.Condition {
+	return slices.DeleteFunc(slices.Clone(all), func(c model.Condition) bool { return c.Type == kind })
+}
 
 // replaceCondition sets a condition. It keeps Since if status and reason have not changed.
 func replaceCondition(all []model.Condition, c model.Condition, now time.Time) []model.Condition {

@@ -332,3 +332,24 @@ func TestMissingDefaultStoreIsAFaultOnlyIfBackupsArePromised(t *testing.T) {
 		}
 	}
 }
+
+func TestNewNetworkIsBackedUpUnaskedAndToldOfItsStore(t *testing.T) {
+	t.Parallel()
+	g := newRig(t, model.DefaultBackupPolicy())
+	g.r.o.Stores.Named["default"] = g.st.Store
+	g.r.o.Stores.Named["bucket"] = g.st // no directory, as far as the runner can tell
+	g.r = New(g.r.o)
+	g.shows("False FirstBackupPending")
+	if g.n.Condition(model.ConditionBackupOffServer).Status != "False" {
+		t.Errorf("got %+v, want a task", g.n.Status.Conditions)
+	}
+	if g.after(defaultFirstAfter-time.Second).r.due(g.n) || !g.after(time.Second).r.due(g.n) {
+		t.Errorf("want the first backup after %v", defaultFirstAfter)
+	}
+	g.after(firstWithin).shows("False NoBackup")
+	g.n.Desired.Backup.Target = "store:bucket"
+	g.r.Report(&g.n)
+	if c := g.n.Condition(model.ConditionBackupOffServer); c.Type != "" {
+		t.Errorf("got %+v with another store", c)
+	}
+}

@@ -25,6 +25,7 @@ type Options struct {
 	Hosts    []string
 	Stores   backup.Policy
 	Scratch  string
+	Deleted  func(context.Context) ([]model.Deleted, error)
 }
 
 // Store is the part of provision.Store that backups need.
@@ -38,6 +39,8 @@ type Store interface {
 // Runner makes, lists, rehearses and fetches the backups of all networks.
 type Runner struct {
 	o Options
+	// onOwnDisk has the addresses of the named stores that are on the server's own disk. It is read-only.
+	onOwnDisk []string
 
 	mu      sync.Mutex
 	backups map[string]backupState  // guarded by mu, by the key of the network
@@ -49,10 +52,22 @@ type Runner struct {
 
 // New returns a Runner. Call Run to start the backups that the networks' policies ask for.
 func New(o Options) *Runner {
-	return &Runner{
+	r := &Runner{
 		o: o, backups: map[string]backupState{}, files: map[string]connected{},
 		named: map[nameScope]time.Time{}, numbers: map[nameScope]map[string]uint32{},
 	}
+	for name, st := range o.Stores.Named {
+		if r.isOnOwnDisk(st) {
+			r.onOwnDisk = append(r.onOwnDisk, "store:"+name)
+		}
+	}
+	return r
+}
+
+// isOnOwnDisk reports whether a store is in the same file system as the server's data, and so as the nodes' files.
+func (r *Runner) isOnOwnDisk(st backup.Store) bool {
+	device := backup.Device(st)
+	return device != 0 && !r.RemoteDisks() && device == backup.DeviceOf(r.o.Scratch)
 }
 
 // RemoteDisks reports whether the nodes' disks are on other machines, which fetch backups themselves.

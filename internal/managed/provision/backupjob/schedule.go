@@ -20,6 +20,9 @@ const (
 	scheduleEvery = 2 * time.Second
 	// firstWithin is the age up to which a network without a backup raises no warning.
 	firstWithin = 2 * time.Minute
+	// defaultFirstAfter is the age of a network at its first backup, if nobody has changed the default policy. A backup at
+	// once would have no data, and would put its proposals between the founders' first steps.
+	defaultFirstAfter = 15 * time.Minute
 	// scriptGap is how long a backup ahead of the schedule waits after an operation other than the creation. That may
 	// be one of a script, whose next one would end the backup.
 	scriptGap = 15 * time.Second
@@ -35,7 +38,9 @@ const (
 // Run makes and checks the backups of all networks until the context ends. Each continuous backup and each survey has
 // its own goroutine, so that a store that does not respond delays only one network.
 func (r *Runner) Run(ctx context.Context) {
-	var copying, renewing, surveying, searching tasks
+	var copying, renewing, surveying, searching, expiring tasks
+	var expiredAt time.Time
+	defer expiring.all.Wait()
 	defer renewing.all.Wait()
 	defer searching.all.Wait()
 	defer copying.all.Wait()
@@ -45,6 +50,10 @@ func (r *Runner) Run(ctx context.Context) {
 		if err != nil {
 			r.o.Log.ErrorContext(ctx, "failed to read networks", "err", err.Error())
 			continue
+		}
+		if r.o.Deleted != nil && !r.within(expiredAt, expireEvery) {
+			expiredAt = r.o.Now()
+			expiring.start(model.NetworkID{}, func() { r.expireFinal(ctx, networks) })
 		}
 		for _, n := range networks {
 			if n.Desired.Deleted || n.Status.MadeAt.IsZero() {
@@ -100,7 +109,7 @@ func (r *Runner) due(n model.Network) bool {
 		}
 		last = found.whole.At
 	}
-	if every == 0 {
+	if every == 0 || r.within(n.Status.MadeAt, firstAfter(n)) {
 		return false
 	}
 	if last.IsZero() && isOpen(n) {
@@ -108,6 +117,14 @@ func (r *Runner) due(n model.Network) bool {
 	}
 	now := r.o.Now()
 	return model.Postdated(last, now) || now.Sub(cmp.Or(last, n.Status.MadeAt)) >= every
+}
+
+// firstAfter returns the age before which a network gets no scheduled backup.
+func firstAfter(n model.Network) time.Duration {
+	if n.Desired.Backup == model.DefaultBackupPolicy() {
+		return defaultFirstAfter
+	}
+	return 0
 }
 
 // hasOldNodes reports whether a backup would send proposals to nodes that are too old. Right after the server's start,

@@ -43,11 +43,15 @@ func (r *Runner) partitions(ctx context.Context, address string) ([]backup.Store
 
 // recordOf returns the description of a backup for clients.
 func recordOf(m *backup.Manifest, address string) model.BackupRecord {
-	return model.BackupRecord{
+	b := model.BackupRecord{
 		Share: m.Name, Target: address, Network: m.Network, At: m.UpdatedAt, Seqno: uint64(m.Last), SizeBytes: m.SizeBytes(),
 		Continuous: m.Continuous, Region: m.Region, LedgerType: m.LedgerType, AfterReboot: m.AfterReboot, Service: model.ServiceKey(m.Service),
-		NoRecoveryShares: m.NoRecoveryShares,
+		NoRecoveryShares: m.NoRecoveryShares, Erased: uint64(m.Erased.SeqNo),
 	}
+	if parseName(m.Name).final {
+		b.ExpiresAt = m.UpdatedAt.Add(model.FinalBackupKept)
+	}
+	return b
 }
 
 // List returns the backups of a store, newest first. It skips and logs backups that cannot

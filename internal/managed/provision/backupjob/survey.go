@@ -33,6 +33,8 @@ type survey struct {
 	answered time.Time // when the store last responded; zero before the first result
 	failure  string    // why the last attempt failed; the rest is then from an earlier one
 
+	onOwnDisk bool // the store is on the server's own disk
+
 	continuous model.BackupRecord // the continuous backup of the present service
 	whole      model.BackupRecord // the newest restorable backup that is not continuous
 	unusable   model.BackupRecord // a newer one than that, which is damaged or has no recovery shares
@@ -147,6 +149,7 @@ func (v *surveyor) run(ctx context.Context, shown []model.BackupRecord) (err err
 	if v.st, err = v.r.storeOf(v.n.ID, v.target); err != nil {
 		return err
 	}
+	v.found.onOwnDisk = v.r.isOnOwnDisk(v.st)
 	if v.names, err = namesOf(ctx, v.st, v.n.ID); err != nil {
 		return err
 	}

@@ -6,6 +6,7 @@ import (
 
 	"synod/internal/managed/model"
 	"synod/internal/managed/provision/plan"
+	"synod/internal/node/nodewire"
 	"synod/internal/node/nodewire/erasure"
 	"synod/internal/store/tables"
 )
@@ -41,8 +42,25 @@ func (w *Watcher) describeRetention(o *plan.Observed) {
 		return
 	}
 	o.Retention = &model.Retention{
+		VotedBy:       votedBy(o, own),
 		PeriodSeconds: own.PeriodSeconds, UpTo: uint64(own.UpTo), Horizon: uint64(own.Horizon), RecordedAt: uint64(own.RecordedAt),
 		Origin: o.Service.Origin, Pruned: uint64(own.Erased), PrunedTime: own.ErasedTime, Erased: uint64(all.Erased), ErasedTime: all.ErasedTime,
 		Silent: len(all.Unknown) > 0, Obstacles: strings.Join(all.Obstacles(o.Erases), " "),
 	}
+}
+
+// votedBy returns an entry by which the present vote for retention had passed. Nodes do not tell the entry of the vote.
+func votedBy(o *plan.Observed, now *nodewire.Retention) (seqno uint64) {
+	before := o.Retention
+	hasChanged := before != nil && (before.PeriodSeconds != now.PeriodSeconds || before.UpTo != uint64(now.UpTo))
+	if !hasChanged && before.OrZero().VotedBy != 0 {
+		return before.VotedBy
+	}
+	if !hasChanged && now.RecordedAt != 0 {
+		return uint64(now.RecordedAt)
+	}
+	for _, n := range o.Nodes {
+		seqno = max(seqno, n.Seqno)
+	}
+	return seqno
 }

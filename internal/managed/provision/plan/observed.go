@@ -206,6 +206,9 @@ func (n NodeView) Quiet(now time.Time) time.Duration {
 
 // Observed is the observed state of a network.
 type Observed struct {
+	// OwesFinalBackup: the network is being deleted, and the deletion has yet to make its final backup.
+	OwesFinalBackup bool
+
 	Lifetimes Lifetimes // from the configuration of the server
 
 	Now time.Time

@@ -99,6 +99,12 @@ func nodeStep(kind StepKind, n NodeView, reason, message string) Step {
 }
 
 func (p *planner) planTakeDown() {
+	// Members get their recovery shares at the opening, so nobody could restore an earlier backup.
+	mayHaveData := len(p.o.Nodes) > 0 && !p.o.Fresh && p.o.Service.Status != tables.ServiceOpening
+	if p.o.OwesFinalBackup && mayHaveData {
+		p.add(Step{Kind: StepFinalBackup, Ordinal: -1, Reason: "Deleted"})
+		return
+	}
 	for _, n := range p.o.Nodes {
 		p.add(nodeStep(StepDiscard, n, "Deleted", "the network is deleted"))
 	}

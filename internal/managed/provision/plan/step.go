@@ -33,6 +33,7 @@ const (
 	StepLowerVoters StepKind = "LowerIntendedVoters"      // writes wait for more nodes than the network is now meant to have
 	StepEndpoint    StepKind = "OpenEndpoint"
 	StepPause       StepKind = "StopNodes"            // stop all nodes in order, and keep their files
+	StepFinalBackup StepKind = "FinalBackup"          // back the disks up, and stop the nodes, before a deletion removes them
 	StepTakeDown    StepKind = "RemoveNetwork"        // remove everything that belongs to the network
 	StepFetch       StepKind = "FetchBackup"          // copy a backup to this machine, and verify it
 	StepAdopt       StepKind = "AdoptBackup"          // replace the network's state with the backup

@@ -1,0 +1,123 @@
+package backup
+
+import (
+	"bytes"
+	"context"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"synod"
+	"synod/internal/base/ctxtime"
+	"synod/internal/base/progress"
+	"synod/internal/store/ledger"
+)
+
+// Disks is a Source with the ledger that a recovery would take from the disks of a network's nodes. It needs no
+// node, and so no quorum.
+type Disks struct {
+	// Furthest is the ledger directory with the last signature, and Last is that signature.
+	Furthest string
+	Last     synod.TxID
+
+	all Dirs
+	end Dirs // has the copies of CompleteIn
+}
+
+// ErrEmptyDisks means that no disk has a ledger with a signature.
+var ErrEmptyDisks = errors.New("no disk has a ledger")
+
+// ReadDisks chooses among the disks.
+func ReadDisks(ctx context.Context, all Dirs) (*Disks, error) {
+	best, damaged, tips := Furthest(ctx, all.Ledgers)
+	if best < 0 && slices.Contains(damaged, true) {
+		return nil, errors.New("no node's ledger can be read: check the server's disk")
+	}
+	if best < 0 {
+		return nil, ErrEmptyDisks
+	}
+	return &Disks{Furthest: all.Ledgers[best], Last: tips[best], all: all}, nil
+}
+
+// Ledger implements Source. The other disks fill the gaps of the furthest, which may have joined from a snapshot.
+func (d *Disks) Ledger(ctx context.Context, from synod.SeqNo) ([]SourceFile, error) {
+	files, err := Dirs{Ledgers: slices.Concat([]string{d.Furthest}, d.end.Ledgers, d.all.Ledgers)}.Ledger(ctx, from)
+	return slices.DeleteFunc(files, func(f SourceFile) bool {
+		n, _ := committedChunk(f.Name)
+		return n.End > d.Last.SeqNo
+	}), err
+}
+
+// Snapshot implements Source. It leaves out snapshots that the ledger is too short to record.
+func (d *Disks) Snapshot(context.Context) (newest *SourceFile, err error) {
+	err = eachFile(d.all.Snapshots, func(path string, info fs.FileInfo) {
+		n, ok := ledger.ParseSnapshotName(info.Name())
+		if ok && n.Committed && n.Evidence <= d.Last.SeqNo && n.SeqNo > seqnoOf(newest) && info.Size() > 0 {
+			newest = new(fileAt(path, info))
+		}
+	})
+	return newest, err
+}
+
+// CompleteIn adds the entries up to Last whose files the node had not completed. It writes them to dir as committed
+// files. The node must have stopped.
+func (d *Disks) CompleteIn(ctx context.Context, dir string) error {
+	for _, n := range newestFirst(d.Furthest) {
+		if n.Committed || n.Start > d.Last.SeqNo {
+			continue
+		}
+		err := d.complete(ctx, n, dir)
+		if err != nil {
+			return fmt.Errorf("copy the end of the ledger from %s: %w", n, err)
+		}
+	}
+	d.end = Dirs{Ledgers: []string{dir}}
+	return nil
+}
+
+func (d *Disks) complete(ctx context.Context, name ledger.Name, dir string) error {
+	from, err := os.Open(filepath.Clean(filepath.Join(d.Furthest, name.String())))
+	if err != nil {
+		return err
+	}
+	defer from.Close() //nolint:errcheck // only read
+	info, err := from.Stat()
+	if err != nil {
+		return err
+	}
+	s, err := ledger.NewScanner(progress.Begin(ctx, "reading the open ledger file", info.Size()).ReaderAt(from), info.Size(), name.Start)
+	if err != nil {
+		return err
+	}
+	first := s.Offset()
+	whole := ledger.Name{Start: name.Start, Committed: true}
+	var table []byte
+	for whole.End < d.Last.SeqNo {
+		position := s.Offset()
+		e, err := s.Next()
+		if errors.Is(err, io.EOF) {
+			break
+		}
+		if err != nil {
+			return err
+		}
+		whole.End = e.TxID.SeqNo
+		table = binary.LittleEndian.AppendUint32(table, uint32(position)) //nolint:gosec // the format limits positions to this
+	}
+	if whole.End == 0 {
+		return nil
+	}
+	to, err := os.Create(filepath.Clean(filepath.Join(dir, whole.String())))
+	if err != nil {
+		return err
+	}
+	header := binary.LittleEndian.AppendUint64(nil, uint64(s.Offset())) //nolint:gosec // an offset
+	entries := ctxtime.Reader(ctx, io.NewSectionReader(from, first, s.Offset()-first))
+	_, err = io.Copy(to, io.MultiReader(bytes.NewReader(header), entries, bytes.NewReader(table)))
+	return errors.Join(err, to.Close())
+}

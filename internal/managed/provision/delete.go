@@ -1,0 +1,74 @@
+package provision
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strings"
+
+	"synod/internal/managed/model"
+)
+
+// owesFinalBackup reports whether a deletion has yet to make its final backup. The result of the operation records that
+// it has. If the operation has ended early, the deletion must not go on without that backup either.
+func (w *worker) owesFinalBackup(ctx context.Context) (bool, error) {
+	if !w.net.Desired.Deleted || w.m.backups.RemoteDisks() {
+		return false, nil
+	}
+	op := w.op
+	if op == nil || op.Kind != model.KindDelete {
+		all, err := w.m.o.Store.Operations(ctx, w.id, -1)
+		last := slices.IndexFunc(all, func(op model.Operation) bool { return op.Kind == model.KindDelete })
+		if err != nil || last < 0 {
+			return false, err
+		}
+		op = &all[last]
+	}
+	var in model.DeleteInput
+	err := decodeInput(*op, &in)
+	return !in.SkipFinalBackup && len(op.Result) == 0, err
+}
+
+// keepFinalBackup makes the final backup, and stops the nodes. If that fails, the network stays, and the error ends the deletion.
+func (w *worker) keepFinalBackup(ctx context.Context) error {
+	if w.op == nil || w.op.Kind != model.KindDelete {
+		return w.changeDesired(ctx, func(d *model.Desired) { d.Deleted = false })
+	}
+	n, op := w.net, *w.op
+	var err error
+	state := "Nothing was deleted."
+	if w.seen.AnyAlive() {
+		err = w.withProgress(ctx, func(ctx context.Context) error { return w.m.backups.BeginFinal(ctx, n, op) })
+		if err == nil {
+			state = "Nothing was deleted, but the nodes were stopped, so the network needs a recovery."
+			err = w.stopInOrder(ctx)
+		}
+	}
+	var result model.MessageResult
+	if err == nil {
+		err = w.withProgress(ctx, func(ctx context.Context) (err error) {
+			result, err = w.m.backups.EndFinal(ctx, n, op)
+			return err
+		})
+	}
+	if ctx.Err() != nil || w.op == nil {
+		return errPreempted
+	}
+	if err == nil {
+		w.op.Result, err = json.Marshal(result)
+		return err
+	}
+	w.m.backups.DropFinal(ctx, n, op)
+	failure := &model.Error{Code: model.CodeFinalBackupFailed, Message: fmt.Sprintf(
+		"The final backup failed: %s. %s Mend that, or delete the network without a final backup (synod network delete %s --skip-final-backup).",
+		strings.TrimSuffix(err.Error(), "."), state, w.id.Name)}
+	err = w.changeDesired(ctx, func(d *model.Desired) { d.Deleted = false })
+	if err != nil {
+		return err
+	}
+	return failure
+}
+
+// errDeletionAbandoned ends a deletion that a stopped server had given up, but not yet recorded as failed.
+var errDeletionAbandoned = &model.Error{Code: model.CodeFinalBackupFailed, Message: "The final backup failed, so nothing was deleted. Delete the network again."}
