@@ -1,6 +1,6 @@
 // The actions that pass a user's ID to another certificate, and that end a user's key.
 // internal/cli/govcmd/user_key.go makes the same ones.
-import type { User } from './api/portal'
+import { dataOfUser, type User } from './api/portal'
 import { fingerprintOf } from './crypto/x509'
 import type { Action } from './intents'
 
@@ -35,6 +35,16 @@ export async function usersWithKeyOf(users: User[], certificate: string): Promis
   return users
     .filter((_, i) => key !== undefined && keys[i] === key)
     .sort((a, b) => rank(a) - rank(b) || (a.userId < b.userId ? -1 : 1))
+}
+
+// newKeyOf returns the actions that give the user with an ID a certificate, and end all others of its present key.
+export async function newKeyOf(users: User[], id: string, certificate: string): Promise<Action[]> {
+  const user = users.find(u => u.userId === id)
+  if (!user) throw new Error('A node does not list this user. It may have been removed.')
+  const [holder] = await usersWithKeyOf(users, certificate)
+  if (holder) throw new Error(`The user ${holder.userId.slice(0, 8)} already has this key. Choose a new key.`)
+  const others = (await usersWithKeyOf(users, user.certificate)).filter(u => u !== user)
+  return [...passId(id, certificate, dataOfUser(user)), ...others.map(u => removeUser(u.userId))]
 }
 
 export interface NodeRow {

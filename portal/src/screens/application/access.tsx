@@ -31,6 +31,7 @@ import { SignDialog } from '../../signing/dialog'
 import { toSign } from '../../signing/message'
 import { VoterButton } from '../../network/voter'
 import { removeUser, usersWithKeyOf } from '../../user_keys'
+import { ReplaceUserKey } from './replace_user_key'
 
 interface JWK {
   issuers?: Record<string, { autoRefresh: boolean; caCertBundleName?: string }>
@@ -73,6 +74,7 @@ export function Access({ n, ledgerUsers }: PageProps & { ledgerUsers: ReactNode 
     queryFn: async () => (await api.node<JWK>(n.name, 'gov/service/jwk')).body,
   })
   const [adding, setAdding] = useState(false)
+  const [replacing, setReplacing] = useState<api.User>()
   const [actions, setActions] = useState<Action[]>()
   const [token, setToken] = useState('')
   const ledger = isLedger(n)
@@ -152,11 +154,16 @@ export function Access({ n, ledgerUsers }: PageProps & { ledgerUsers: ReactNode 
                 {
                   kind: 'actions',
                   name: 'Actions',
-                  width: 180,
+                  width: 300,
                   cell: u => (
-                    <VoterButton kind="quiet" onPress={() => void remove(u)}>
-                      Propose removal
-                    </VoterButton>
+                    <>
+                      <VoterButton kind="quiet" onPress={() => setReplacing(u)}>
+                        Replace key
+                      </VoterButton>
+                      <VoterButton kind="quiet" onPress={() => void remove(u)}>
+                        Propose removal
+                      </VoterButton>
+                    </>
                   ),
                 },
               ]}
@@ -235,6 +242,15 @@ export function Access({ n, ledgerUsers }: PageProps & { ledgerUsers: ReactNode 
             <Cli line={commands.makeUser()} />
           </details>
         </ActionDialog>
+      )}
+      {replacing && (
+        <ReplaceUserKey
+          n={n}
+          id={replacing.userId}
+          name={userName(replacing)}
+          onClose={() => setReplacing(undefined)}
+          onDone={id => go(`/networks/${n.name}/proposals/${id}`)}
+        />
       )}
       {actions && (
         <SignDialog
