@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"reflect"
 	"regexp"
 	"strconv"
 	"strings"
@@ -18,11 +19,11 @@ var ErrEmpty = errors.New("the text is empty")
 
 // Unmarshal does the same as json.Unmarshal. Its errors also have the position of the
 // fault.
-func Unmarshal(text []byte, v any) error { return Locate(text, json.Unmarshal(text, v)) }
+func Unmarshal(text []byte, v any) error { return Locate(text, v, json.Unmarshal(text, v)) }
 
-// Locate adds the line and column in the text to an error of encoding/json. Other errors
-// stay unchanged.
-func Locate(text []byte, err error) error {
+// Locate adds the line and column in the text to the error with which encoding/json has refused to
+// decode it into v. For a wrong value, the result is a *ValueError.
+func Locate(text []byte, v any, err error) error {
 	if syntax, ok := errors.AsType[*json.SyntaxError](err); ok {
 		if strings.TrimSpace(string(text)) == "" {
 			return ErrEmpty
@@ -35,11 +36,10 @@ func Locate(text []byte, err error) error {
 		line, column := Position(text, at)
 		return fmt.Errorf("line %d, column %d: %w", line, column, &syntaxError{syntax, whole(syntax, text, at)})
 	}
-	if wrong, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {
-		line, column := Position(text, int(wrong.Offset))
-		return fmt.Errorf("line %d, column %d: %w", line, column, err)
+	if err == nil || !json.Valid(text) {
+		return err
 	}
-	return err
+	return explainValue(text, reflect.TypeOf(v), err)
 }
 
 // notAKey matches the name of an embedded Go struct, and an index. Keys in JSON begin in lower case.

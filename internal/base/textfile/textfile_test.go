@@ -119,7 +119,7 @@ func TestUnmarshalErrorNamesLineAndColumn(t *testing.T) {
 		"{\"ä\": 1,\r\n}":      "line 2, column 1: invalid character '}' looking for beginning of object key string",
 		"{\"a\":":              "line 1, column 6: unexpected end of JSON input",
 		" \n":                  "the text is empty",
-		"{\"a\": \"x\"}":       "line 1, column 10: json: cannot unmarshal string into Go struct field .a of type int",
+		"{\"a\": \"x\"}":       `line 1, column 7: "a" is "x", want a whole number without quotes`,
 		"{\"a\": 1} {}":        "line 1, column 10: invalid character '{' after top-level value",
 		"```json\n{\"a\":1}\n": "line 1, column 1: invalid character '`' looking for beginning of value",
 	} {

@@ -139,7 +139,7 @@ func checkProposal(warn io.Writer, name string, body []byte) error {
 	}
 	actions, err := tables.ProposedActions(body)
 	if err != nil {
-		return refuse(textfile.Locate(body, err))
+		return refuse(textfile.Locate(body, nil, err))
 	}
 	if len(actions) == 0 {
 		return refuse(errors.New("it has no actions"))

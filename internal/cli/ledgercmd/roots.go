@@ -171,7 +171,7 @@ func readRootFile(env *command.Env, name string) (*rootFile, error) {
 	case fields["signature"] != nil:
 		f.Root, err = receipt.ParseRoot(body)
 	default:
-		err = json.Unmarshal(body, f)
+		err = textfile.Unmarshal(body, f)
 	}
 	if err != nil {
 		return nil, unverifiedFile(name, err)

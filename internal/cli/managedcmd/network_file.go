@@ -2,7 +2,6 @@ package managedcmd
 
 import (
 	"bytes"
-	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -54,17 +53,14 @@ func parseRequest(text []byte, out *networkResource) (err error) {
 	if err == nil {
 		dec := json.NewDecoder(bytes.NewReader(text))
 		dec.UseNumber() // members' tags are passed on
-		err = dec.Decode(out)
+		err = textfile.Locate(text, out, dec.Decode(out))
 	}
 	if key, ok := errors.AsType[*textfile.KeyError](err); ok && !isJSON {
 		return errors.New(key.Message) // its position is not in the file
 	}
-	if wrong, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {
-		want := map[reflect.Kind]string{
-			reflect.String: "text in quotes", reflect.Int: "a whole number without quotes or leading zeros",
-			reflect.Bool: "true or false", reflect.Slice: "a list",
-		}[wrong.Type.Kind()]
-		return fmt.Errorf("%s: found %s, want %s", cmp.Or(textfile.FieldOf(wrong), "the request"), wrong.Value, cmp.Or(want, "keys with values"))
+	wrong, isWrong := errors.AsType[*textfile.ValueError](err)
+	if isWrong && !isJSON {
+		return errors.New(wrong.Message)
 	}
 	if api.Value(out.Properties.CertificateDays) == 0 { // in a file, 0 is the default
 		out.Properties.CertificateDays = nil
@@ -133,6 +129,9 @@ func yamlValue(n *yaml.Node, t reflect.Type, left *int) (any, error) {
 
 func yamlObject(n *yaml.Node, t reflect.Type, left *int) (map[string]any, error) {
 	for pair := range slices.Chunk(n.Content, 2) {
+		if pair[0].Kind == yaml.SequenceNode || pair[0].Kind == yaml.MappingNode {
+			return nil, fmt.Errorf("line %d: a key must be text, not a list or a mapping", pair[0].Line)
+		}
 		if pair[0].ShortTag() != "!!merge" {
 			pair[0].Tag = "!!str" // Decode would drop the key null
 		}

@@ -3,7 +3,6 @@ package backup
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -14,6 +13,7 @@ import (
 
 	"synod"
 	"synod/internal/base/reboot"
+	"synod/internal/base/textfile"
 	"synod/internal/store/ledger"
 )
 
@@ -149,7 +149,7 @@ var ErrLaterFormat = errors.New("use a later release")
 // parseManifest decodes and checks a manifest, which may be hostile.
 func parseManifest(b []byte, name string) (*Manifest, error) {
 	var m Manifest
-	if err := json.Unmarshal(b, &m); err != nil {
+	if err := textfile.Unmarshal(b, &m); err != nil {
 		return nil, fmt.Errorf("cannot read its manifest: %w", err)
 	}
 	if m.Format > formatVersion {

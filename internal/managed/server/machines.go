@@ -3,7 +3,6 @@ package server
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -12,6 +11,7 @@ import (
 	"strings"
 
 	"synod/internal/base/hint"
+	"synod/internal/base/textfile"
 	"synod/internal/image/pack"
 	"synod/internal/image/vm"
 	"synod/internal/managed/provision/driver"
@@ -41,7 +41,7 @@ func MachineTemplate(data string) (*qemu.Template, error) {
 	}
 	t := &qemu.Template{}
 	if err == nil {
-		err = json.Unmarshal(text, t)
+		err = textfile.Unmarshal(text, t)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", name, err)

@@ -43,7 +43,7 @@ func Parse(b []byte) (*Bundle, error) {
 	}
 	if err != nil {
 		return nil, &Error{Faults: []Fault{{
-			Text: fmt.Sprintf("not a bundle: %s", textfile.Locate(b, err)),
+			Text: fmt.Sprintf("not a bundle: %s", textfile.Locate(b, &out, err)),
 			Hint: `a bundle is {"metadata":{"endpoints":{…}},"modules":[{"name":…,"module":…},…]}, as synod app build writes it`,
 		}}}
 	}

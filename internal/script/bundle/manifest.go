@@ -209,6 +209,10 @@ func decodeOne(b []byte, v any) error {
 		if errors.Is(err, io.EOF) {
 			return errors.New("is empty")
 		}
+		wrong, isWrong := errors.AsType[*textfile.ValueError](textfile.Locate(b, v, err))
+		if isWrong {
+			return wrongValue{wrong}
+		}
 		return err
 	}
 	if _, err := dec.Token(); !errors.Is(err, io.EOF) {
@@ -216,6 +220,11 @@ func decodeOne(b []byte, v any) error {
 	}
 	return nil
 }
+
+// wrongValue leaves the position out of the message, because a Fault has it apart.
+type wrongValue struct{ *textfile.ValueError }
+
+func (e wrongValue) Error() string { return e.Message }
 
 // position finds line and column of a JSON error, or 0, 0.
 func position(b []byte, err error) (line, column int) {

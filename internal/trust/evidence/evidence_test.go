@@ -297,7 +297,7 @@ func TestEachPolicyMismatchFailsItsOwnStep(t *testing.T) {
 		"a short digest":    {strings.Replace(policy, "73973B78", "73973B7", 1), "snp.host_data[0]: the value is"},
 		"a number":          {strings.Replace(policy, `"100"`, `"x"`, 1), "snp.uvm_endorsements[0]"},
 		"a CPU":             {strings.Replace(policy, "00A00F11", "Milan", 1), "snp.minimum_tcb[0]: cpuid is"},
-		"a bare digest":     {`{"format": "synod attestation policy 1", "snp": {"measurements": ["ab"]}}`, "measurements cannot have a JSON string"},
+		"a bare digest":     {`{"format": "synod attestation policy 1", "snp": {"measurements": ["ab"]}}`, `"snp.measurements[0]" is "ab", want an object`},
 		"a list":            {"[]", "it begins a JSON array"},
 	} {
 		if _, err := evidence.ParsePolicy([]byte(tc.text)); err == nil || !strings.Contains(err.Error(), tc.want) {

@@ -132,13 +132,6 @@ func ParsePolicy(b []byte) (*Policy, error) {
 	}
 	p := &Policy{}
 	err = textfile.UnmarshalStrict(text, p) // a misspelled name would leave something unchecked
-	wrong, isWrongType := errors.AsType[*json.UnmarshalTypeError](err)
-	if isWrongType {
-		line, column := textfile.Position(text, int(wrong.Offset))
-		path := textfile.FieldOf(wrong)
-		field := path[strings.LastIndexByte(path, '.')+1:]
-		err = fmt.Errorf("line %d, column %d: %s cannot have a JSON %s here", line, column, field, wrong.Value)
-	}
 	if err != nil {
 		return nil, hint.Add(err, `compare the file with one that synod attest policy writes. Lists of digests and chips have the form [{"value": "…"}]`)
 	}
