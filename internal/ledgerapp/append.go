@@ -59,7 +59,7 @@ func (in newEntry) entry() (wire.Entry, error) {
 	switch {
 	case given(in.PreHooks) || given(in.PostHooks):
 		return e, noUserCode()
-	case in.Collection == "" && in.BodyCollection != "" && in.BodyCollection != e.CollectionID, in.Tags == "" && given(in.BodyTags):
+	case in.BodyCollection != "" && in.BodyCollection != e.CollectionID, given(in.BodyTags):
 		return e, synod.Errorf(400, synod.CodeInvalidInput, "The body has collectionId or tags. Put them into the query: ?collectionId=NAME&tags=A,B.")
 	case in.Tags != "":
 		for tag := range strings.SplitSeq(in.Tags, ",") {
@@ -72,6 +72,10 @@ func (in newEntry) entry() (wire.Entry, error) {
 
 func appendEntry(c *app.Context, in newEntry) (out wire.Appended, err error) {
 	e, err := in.entry()
+	if err != nil {
+		return out, err
+	}
+	err = refuseOtherFields(c.Request)
 	if err != nil {
 		return out, err
 	}

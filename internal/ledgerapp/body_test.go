@@ -88,21 +88,32 @@ func TestListsInUTF16AreLimitedToo(t *testing.T) {
 	wantMessage(t, f.admin.Put("/roles"+v, long).Expect(400), "more than 1000 elements")
 }
 
-func TestDroppedFieldsAreReported(t *testing.T) {
+func TestFieldsThatWouldBeDroppedAreRefused(t *testing.T) {
 	f := start(t, wire.Private)
 	for _, c := range [][3]string{
-		{"", `{"contents":"x","Tags":[],"preHooks":null,"other":null,"collectionId":"subledger:0"}`, ""},
-		{in("c"), `{"contents":"x","collectionId":"c"}`, ""},
-		{"&waitForCommit=true", `{"host":"a","contents":"x","log":{"level":1}}`, "host, log"},
-		{in("c") + "&tags=a", `{"contents":"x","collectionId":"d","tags":["b"]}`, "collectionId, tags"},
-		{"", `{"contents":"x","a\r\nb: é,":1,"":2,"` + strings.Repeat("n", 9000) + `":3}`, `a%0D%0Ab%3A+%C3%A9%2C, "", ` + strings.Repeat("n", 64)},
-		{"", inUTF16(`{"contents":"x","host":"a"}`), "host"},
-		{"", `{"contents":"x"` + strings.Repeat(`,"a":1`, 20) + `}`, strings.Repeat("a, ", 16) + "(4 more)"},
+		{"", `{"contents":"payment","amount":4711,"to":"bob"}`, `the field "amount"`},
+		{"&waitForCommit=true", `{"log":{"level":1},"contents":"x"}`, `the field "log"`},
+		{"", `{"contents":"x","":2}`, `the field ""`},
+		{"", `{"contents":"x","` + strings.Repeat("n", 9000) + `":3}`, `"` + strings.Repeat("n", 40) + `"`},
+		{"", inUTF16(`{"contents":"x","host":"a"}`), `the field "host"`},
+		{in("c"), `{"contents":"x","collectionId":"d"}`, "Put them into the query"},
+		{"&tags=a", `{"contents":"x","tags":["b"]}`, "Put them into the query"},
 	} {
-		f.admin.Post("/transactions"+v+c[0], c[1]).Expect(200).ExpectHeader(droppedHeader, c[2])
+		wantMessage(t, f.admin.Post("/transactions"+v+c[0], c[1]).Expect(400), c[2])
 	}
-	f.admin.Post("/transactions"+v, `{"message":"x"}`).Expect(400).ExpectHeader(droppedHeader, "")
-	if metrics := f.admin.Get("/metrics").Body(); !strings.Contains(metrics, "\nsynod_ledger_dropped_fields_total 28\n") {
-		t.Error(metrics)
+	list := f.admin.Get("/transactions" + v).Expect(200).Body()
+	if strings.Contains(list, "contents") {
+		t.Errorf("a refused entry was stored: %s", list)
+	}
+}
+
+// The bodies have each field of LedgerEntry in the SDKs for JavaScript and Python.
+func TestFieldsOfAzureSDKsAreTaken(t *testing.T) {
+	f := start(t, wire.Private)
+	for query, body := range map[string]string{
+		"":      `{"contents":"x","Tags":[],"preHooks":null,"postHooks":[],"other":null,"collectionId":"subledger:0"}`,
+		in("c"): `{"contents":"x","collectionId":"c","transactionId":"2.41"}`,
+	} {
+		f.admin.Post("/transactions"+v+query, body).Expect(200)
 	}
 }

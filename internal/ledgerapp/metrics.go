@@ -14,7 +14,7 @@ const metricsPath = "/metrics"
 // counters are about the requests of one node's own clients, since it started. They have no labels, because
 // the names of fields and collections are private.
 type counters struct {
-	batchEntries, interruptedBatches, refusedBatches, droppedFields atomic.Int64
+	batchEntries, interruptedBatches, refusedBatches atomic.Int64
 
 	shippers shippers
 	batches  *app.Endpoint
@@ -46,7 +46,6 @@ func (n *counters) show(c *app.Context, _ metricsQuery) (string, error) {
 	add("synod_ledger_batch_entries_total", "Entries in batches that were acknowledged.", &n.batchEntries)
 	add("synod_ledger_batches_interrupted_total", "Batches that failed while they were written. Their retries can duplicate entries.", &n.interruptedBatches)
 	add("synod_ledger_batches_refused_total", "Batches that were refused with a status after which shippers drop them.", &n.refusedBatches)
-	add("synod_ledger_dropped_fields_total", "Fields in the bodies of single entries that were not stored.", &n.droppedFields)
 	c.Bytes("text/plain; version=0.0.4; charset=utf-8", text)
 	return "", nil
 }

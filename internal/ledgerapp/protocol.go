@@ -12,7 +12,6 @@ import (
 
 	"synod"
 	"synod/app"
-	"synod/internal/base/jsonwalk"
 	"synod/internal/ledgerapp/wire"
 )
 
@@ -106,7 +105,7 @@ func (f *front) intercept(original *app.Request, next func(*app.Request) *app.Re
 		resp = serveAzure(&req, next)
 	}
 	if req.Method == "POST" && path == entriesPath && resp.Status == 200 {
-		f.completeAppend(&req, resp)
+		completeAppend(&req, resp)
 	}
 	resp.Header.Set("x-ms-request-id", rand.Text())
 	if id := req.Header.Get("x-ms-client-request-id"); id != "" {
@@ -168,13 +167,11 @@ func waitsForCommit(req *app.Request) bool {
 }
 
 // completeAppend adds to the response of appendEntry what only the request and the commit can tell.
-func (f *front) completeAppend(req *app.Request, resp *app.Response) {
-	sent := readSentEntry(req)
-	f.reportDropped(sent, resp)
+func completeAppend(req *app.Request, resp *app.Response) {
 	if !waitsForCommit(req) {
 		return
 	}
-	err := withProof(string(jsonwalk.Unquote(sent.contents)), resp)
+	err := withProof(sentContents(req), resp)
 	if err != nil {
 		fail(resp, synod.Errorf(500, synod.CodeInternalError, "Transaction %s is committed, but its response was lost.", resp.Header.Get(app.TransactionHeader)))
 	}

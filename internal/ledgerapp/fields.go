@@ -1,0 +1,51 @@
+package ledgerapp
+
+import (
+	"bytes"
+
+	"synod"
+	"synod/app"
+	"synod/internal/base/jsonwalk"
+)
+
+// refuseOtherFields fails for a field of an entry's body that would not be stored. An entry cannot be corrected.
+// The body has been decoded as a newEntry, so it is a JSON object.
+func refuseOtherFields(req *app.Request) error {
+	w := jsonwalk.New(jsonOf(req))
+	w.Enter()
+	for w.More() {
+		name := w.Key()
+		value := w.Value()
+		if string(value) != "null" && !isKnownField(name) {
+			return synod.Errorf(400, synod.CodeInvalidInput,
+				"Nothing was written: the body has the field %.40q, but an entry has only contents. Put all data into contents, or send the whole object to /app%s.", name, batchPath)
+		}
+	}
+	return nil
+}
+
+// isKnownField matches names as encoding/json does. newEntry.entry judges all but transactionId. That is in the type of
+// an entry in Azure's SDKs, and some send it back with an entry that they have read. The service assigns it.
+func isKnownField(name []byte) bool {
+	for _, field := range []string{"contents", "collectionId", "tags", "preHooks", "postHooks", "transactionId"} {
+		if bytes.EqualFold(name, []byte(field)) {
+			return true
+		}
+	}
+	return false
+}
+
+// sentContents returns the contents in the body of an entry that was written. The handler may have run on another node.
+func sentContents(req *app.Request) string {
+	var contents []byte
+	w := jsonwalk.New(jsonOf(req))
+	w.Enter()
+	for w.More() {
+		name := w.Key()
+		value := w.Value()
+		if string(value) != "null" && bytes.EqualFold(name, []byte("contents")) { // the last one counts, as in encoding/json
+			contents = value
+		}
+	}
+	return string(jsonwalk.Unquote(contents))
+}
