@@ -34,3 +34,7 @@ interface Uint8ArrayConstructor {
 }
 
 declare const console: { warn(text: string): void }
+
+interface String {
+  isWellFormed(): boolean
+}

@@ -53,20 +53,9 @@ export function errorReply(statusCode: number, code: string, message: string): R
   return { statusCode, body: { error: { code, message } } }
 }
 
-function replyTo(error: unknown): Reply {
+export function replyTo(error: unknown): Reply {
   if (!(error instanceof DbError)) throw error
   const reply = errorReply(error.status, error.code, error.message)
   if (error instanceof NotReady) reply.headers = { 'retry-after': '1' }
   return reply
-}
-
-export function endpoint(handler: (...values: unknown[]) => unknown) {
-  return (...values: unknown[]) => {
-    try {
-      const result = handler(...values)
-      return result instanceof Promise ? result.catch(replyTo) : result
-    } catch (error) {
-      return replyTo(error)
-    }
-  }
 }

@@ -15,5 +15,7 @@ describe("notes", () => {
 
   it("refuses a note without text", () => {
     expect(app.put("/notes/1", { body: {}, caller }).status).toBe(400);
+    const windows1252 = Uint8Array.from('{"text":"café"}', (letter) => letter.charCodeAt(0));
+    expect(app.put("/notes/1", { body: windows1252, caller }).status).toBe(400);
   });
 });

@@ -11,7 +11,7 @@ interface Note {
 // The schema gives the compiler the type of a row, and so of a key. It checks nothing at run time.
 const notes = table("notes", { schema: (row) => row as Note, key: ["id"] });
 
-// endpoint turns the table's refusals, such as of a very long ID, into responses.
+// endpoint refuses a body that is not UTF-8, and turns the table's refusals, such as of a very long ID, into responses.
 export const putNote = endpoint((request: EndpointRequest): EndpointResponse => {
   const text = request.body.json<Partial<Note> | null>()?.text;
   if (typeof text !== "string") {
