@@ -34,10 +34,7 @@ class Saved(Case):
         changes = [
             ("transaction", {"transaction_id": None}),
             ("transaction", {"receipt": other["receipt"]}),
-            ("transaction", {"receipt": saved["receipt"] | {"transaction_id": ""}}),
-            ("transaction", {"receipt": saved["receipt"] | {"data": other["receipt"]["data"]}}),
-            ("claims", {"receipt": saved["receipt"] | {"claims_digest": "11" * 32}}),
-            ("malformed", {"receipt": saved["receipt"] | {"claims_digest": ""}}),
+            ("malformed", {"receipt": saved["receipt"] | {"transaction_id": "2.5"}}),
             ("malformed", {"receipt": {}}),
             ("malformed", {"version": 2}),
         ]

@@ -5,8 +5,8 @@ import { type Content, textOf } from './bytes.js'
 export const sizeMax = 1 << 20
 
 /** Like JSON.parse, but refuses a repeated field. */
-export function parseJSON(content: Content): unknown {
-  if (content.length > sizeMax) throw new Error(`${content.length} bytes, more than ${sizeMax}`)
+export function parseJSON(content: Content, most = sizeMax): unknown {
+  if (content.length > most) throw new Error(`${content.length} bytes, more than ${most}`)
   const text = textOf(content)
   const value: unknown = JSON.parse(text)
   const open: Set<string>[] = []

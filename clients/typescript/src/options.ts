@@ -38,6 +38,7 @@ const functions = {
   receipt: { used: [...claims, ...limits], ignored: [...request, ...retry] },
   verifyCoseReceipt: { used: receipt, ignored: [...connect, 'nodeCertificate'] },
   verifyJsonReceipt: { used: [...receipt, 'nodeCertificate'], ignored: connect },
+  verifyReceipt: { used: [...receipt, 'nodeCertificate'], ignored: connect },
   verifyRoot: { used: trust, ignored: [...connect, ...receipt, 'nodeCertificate'] },
   verifyFork: { used: trust, ignored: [...connect, ...receipt, 'nodeCertificate'] },
   verifyByKey: { used: [...claims, 'transactionId'] },

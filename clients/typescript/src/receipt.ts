@@ -27,11 +27,11 @@ export interface Receipt {
   root?: SignedRoot
 }
 
-/** Makes JSON.stringify write `bytes` as the text that the verifier of this format accepts. */
+/** Makes JSON.stringify write the receipt as all of Synod's programs save it. */
 export function serializable<R extends Receipt>(receipt: R): R {
-  const encode = receipt.format === 'cose' ? base64 : textOf
+  const toJSON = () => (receipt.format === 'cose' ? { cose: base64(receipt.bytes) } : JSON.parse(textOf(receipt.bytes)))
   // Not enumerable, because structuredClone refuses functions.
-  return Object.defineProperty(receipt, 'toJSON', { value: () => ({ ...receipt, bytes: encode(receipt.bytes) }) })
+  return Object.defineProperty(receipt, 'toJSON', { value: toJSON })
 }
 
 export interface ExpectedClaims {

@@ -470,7 +470,7 @@ test('results and errors survive JSON', async t => {
   const result = await client.write('/app/write', 'a')
   const { body, headers, receipt, transactionId } = copy(result)
   assert.deepEqual([atob(body), headers['x-synod-status']], [result.text(), 'Committed'])
-  const again = await verifyCoseReceipt(receipt.bytes, { ...trust, transactionId, claims: 'a' })
+  const again = await verifyCoseReceipt(receipt.cose, { ...trust, transactionId, claims: 'a' })
   assert.deepEqual(again, structuredClone(result.receipt))
   const { name, stage, message, response } = await client.write('/app/other').catch(copy)
   assert.deepEqual([name, stage, message, response.status], ['RequestError', 'request', 'ResourceNotFound', 404])

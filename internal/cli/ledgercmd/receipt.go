@@ -95,11 +95,13 @@ func newReceiptVerify(env *command.Env) *cobra.Command {
 		Use:   "verify RECEIPT --service-cert FILE",
 		Short: "Verify a receipt offline",
 		Long: `Verifies a receipt, JSON or COSE ("-" for standard input), against the service's
-certificate, without network access. --claim, --claim-file and --claim-digest
-also check the application's claim; --tx checks the transaction. Prints each
-step; "not reached": not checked, because an earlier step failed. The
-certificate file may contain several certificates, as written by "synod identity
-history"; the receipt must verify with one of them, which the output names.
+certificate, without network access. It reads what the portal and the clients
+save. Of a saved result, it verifies only the receipt.
+--claim, --claim-file and --claim-digest also check the application's claim;
+--tx checks the transaction. Prints each step; "not reached": not checked,
+because an earlier step failed. The certificate file may contain several
+certificates, as written by "synod identity history"; the receipt must verify
+with one of them, which the output names.
 A trust file (--policy) replaces the certificate. For a receipt from after a
 later recovery, add --successions.
 Exit code 3: verification failed.`,

@@ -1,6 +1,7 @@
 package report
 
 import (
+	"bytes"
 	"cmp"
 	"encoding/hex"
 	"errors"
@@ -71,18 +72,30 @@ var stepOf = map[receipt.Check]string{
 	receipt.CheckService: stepService, receipt.CheckExpected: stepExpected,
 }
 
-// VerifyReceipt verifies a receipt of a trusted service: JSON, COSE, or a wire.Record. opts has what
+// VerifyReceipt verifies a receipt of a trusted service: JSON, COSE, a saved one, or a wire.Record. opts has what
 // the receipt must prove; its ServiceCert and Checked are not used. The error is that of package
 // receipt, and the result describes it in words. If services has no usable certificate, the error
 // wraps receipt.ErrTrust.
 func VerifyReceipt(body []byte, services trusted.List, opts receipt.Options) (*Receipt, error) {
-	switch p, err := readProof(body); {
+	s, err := unwrap(body)
+	if err != nil {
+		return unreadable(fmt.Errorf("%w: %w", receipt.ErrMalformed, err))
+	}
+	if !bytes.Equal(s.body, body) {
+		return verifySaved(s, services, opts)
+	}
+	p, err := readProof(body)
+	switch {
 	case err != nil:
-		return &Receipt{Kind: "JSON", Steps: []Step{}, Error: "cannot read the receipt: " + err.Error()}, err
+		return unreadable(err)
 	case p != nil:
 		return verifyProof(p, services, opts)
 	}
 	return verifyBare(body, services, opts)
+}
+
+func unreadable(err error) (*Receipt, error) {
+	return &Receipt{Kind: "JSON", Steps: []Step{}, Error: "cannot read the receipt: " + err.Error()}, err
 }
 
 func verifyBare(body []byte, services trusted.List, opts receipt.Options) (*Receipt, error) {

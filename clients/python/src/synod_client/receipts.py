@@ -5,7 +5,7 @@ from __future__ import annotations
 import json
 import re
 from collections.abc import Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from hashlib import sha256
 from itertools import pairwise
 from typing import Any
@@ -15,7 +15,7 @@ from cryptography.exceptions import InvalidSignature
 from cryptography.hazmat.primitives import hashes
 from cryptography.hazmat.primitives.asymmetric import ec, utils
 
-from . import _cose, _parse, _x509
+from . import _cose, _parse, _saved, _x509
 from ._base_errors import ReceiptError
 from ._process import in_openssl
 from ._signature import Signature, in_epoch
@@ -36,8 +36,8 @@ _Path = list[tuple[bool, bytes]]  # whether the sibling is on the left, and its 
 class Receipt:
     """What a verified receipt proves."""
 
-    #: The receipt as it was received. Keep this.
-    data: bytes
+    #: The receipt as it was received. Saving it as JSON may change its spaces.
+    data: bytes = field(compare=False)
     #: None only for JSON receipts of signatures, and those of CCF before 2.0.
     transaction_id: TxID | None
     #: Zeros if the application made no claims.
@@ -47,39 +47,34 @@ class Receipt:
 
     @classmethod
     def parse(cls, text: bytes | str, service_certificate: TrustedService, *, endorsements: Sequence[bytes] = ()) -> Receipt:
-        """Reads what `to_json` has written, and verifies it again with the service's certificate in PEM. Raises ReceiptError."""
+        """Verifies a receipt that any of Synod's programs has saved, with the service's certificate in PEM. Raises ReceiptError."""
         with _parse.malformed("the saved receipt"):
-            value = _parse.document(text, _parse.SAVED_MAX)
-        return cls.from_dict(value, service_certificate, endorsements=endorsements)
+            saved = _saved.read(text)
+        return _verify_saved(saved, service_certificate, endorsements)
 
     @classmethod
     def from_dict(cls, value: object, service_certificate: TrustedService, *, endorsements: Sequence[bytes] = ()) -> Receipt:
         """Is `parse` for decoded JSON."""
         with _parse.malformed("the saved receipt"):
-            found = _parse.fields(value, ("version", "format", "data", "transaction_id", "claims_digest"))
-            data, digest = _parse.from_base64(found["data"]), _parse.digest(found["claims_digest"])
-        match found["format"]:
-            case "cose":
-                receipt = verify_cose_receipt(data, service_certificate, endorsements=endorsements, claims_digest=digest)
-            case "json":
-                receipt = verify_json_receipt(data, service_certificate, claims_digest=digest)
-            case _:
-                raise ReceiptError("the format of the saved receipt is neither cose nor json", "malformed")
-        if found["transaction_id"] != receipt.to_dict()["transaction_id"]:
-            raise ReceiptError(f"the receipt is for transaction {receipt.transaction_id}, but was saved with another ID", "transaction")
-        return receipt
+            saved = _saved.unwrap(value)
+        return _verify_saved(saved, service_certificate, endorsements)
 
     def to_dict(self) -> dict[str, Any]:
-        return {
-            "version": 1,
-            "format": "cose" if self.root else "json",
-            "data": _parse.to_base64(self.data),
-            "transaction_id": str(self.transaction_id) if self.transaction_id else None,
-            "claims_digest": self.claims_digest.hex(),
-        }
+        return {"cose": _parse.to_base64(self.data)} if self.root else _parse.document(self.data)
 
     def to_json(self) -> str:
         return json.dumps(self.to_dict())
+
+
+def _verify_saved(saved: _saved.Saved, service: TrustedService, endorsements: Sequence[bytes]) -> Receipt:
+    if saved.is_cose:
+        receipt = verify_cose_receipt(saved.data, service, endorsements=endorsements, claims_digest=saved.claims_digest)
+    else:
+        receipt = verify_json_receipt(saved.data, service, claims_digest=saved.claims_digest)
+    proved = str(receipt.transaction_id) if receipt.transaction_id else None
+    if any(named != proved for named in saved.transaction_ids):
+        raise ReceiptError(f"the receipt is for transaction {proved}, but was saved with another ID", "transaction")
+    return receipt
 
 
 @dataclass(frozen=True)

@@ -4,6 +4,7 @@ import { Link } from 'wouter'
 import type { Outcome } from '../../call/once'
 import { indented, readable } from '../../ui/data'
 import { Badge, Button, Copyable, Facts, Notice, Panel, ProblemView, Status, bytes, download, plain } from '../../ui/ui'
+import { savedReceipt } from '../../verify/saved_receipt'
 import { VerdictBox } from '../../verify/verdict'
 import { Verifier } from '../../verify/verifier'
 import type { PageProps } from '../../network/page'
@@ -98,7 +99,9 @@ function Receipt({ n, trust, tx, receipt }: PageProps & { tx: string; receipt: N
           </p>
         )}
         <div className="row">
-          <Button onPress={() => download(`receipt-${tx}.${receipt.format}`, receipt.bytes)}>Download receipt</Button>
+          <Button onPress={() => download(`receipt-${tx}.json`, savedReceipt(receipt), 'application/json')}>
+            Download receipt
+          </Button>
           <Link className="button" href={`/networks/${n.name}/tables?${new URLSearchParams({ at: tx })}`}>
             Public tables
           </Link>
