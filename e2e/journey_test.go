@@ -71,7 +71,7 @@ func TestNewcomerGetsVerifiableReceipts(t *testing.T) {
 	// Kill, not stop: what was committed is on disk.
 	s.Kill(t)
 	ledger := filepath.Join(s.Dir, "ledger")
-	in(s.Dir).Run(t, harness.Bin("synod"), "ledger", "verify", ledger)
+	in(s.Dir).Run(t, harness.Bin("synod"), "ledger", "verify", ledger, "--service-cert", "service_cert.pem")
 	says, ok := verify(t, "ledger", ledger, "--uncommitted", "--at-least", "15")
 	if !ok {
 		t.Errorf("got %+v, want successful verification", says)

@@ -106,7 +106,7 @@ func TestSignalsLeaveAVerifiableLedger(t *testing.T) {
 			if errs := n.Stderr(t); errs != "" {
 				t.Errorf("standard error: %s", errs)
 			}
-			in(n.Dir).Run(t, harness.Bin("synod"), "ledger", "verify", "ledger")
+			in(n.Dir).Run(t, harness.Bin("synod"), "ledger", "verify", "ledger", "--service-cert", "service_cert.pem")
 			if says, ok := verify(t, "ledger", filepath.Join(n.Dir, "ledger"), "--uncommitted"); !ok {
 				t.Errorf("got %+v, want a ledger that verifies", says)
 			}

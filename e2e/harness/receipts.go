@@ -23,7 +23,7 @@ type Transaction struct {
 // Transactions returns those of a ledger's directory or of a backup, except for signatures.
 func Transactions(t testing.TB, ledger string) (all []Transaction) {
 	t.Helper()
-	for line := range strings.Lines(In(".").Run(t, Bin("synod"), "ledger", "export", ledger)) {
+	for line := range strings.Lines(In(".").Run(t, Bin("synod"), "ledger", "export", ledger, "--consistency-only")) {
 		var tx Transaction
 		testkit.NoError(t, json.Unmarshal([]byte(line), &tx))
 		if !tx.Signature {

@@ -195,7 +195,7 @@ func (a *azure) verify(t *testing.T, g *guest, policy string, exit int) string {
 			t.Fatalf("the node does not respond: %v", err)
 		}
 	}
-	out := a.synod(t, exit, "identity", "verify", url, "--policy", policy, "--timeout", "2m")
+	out := a.synod(t, exit, "identity", "verify", url, "--policy", policy, "--consistency-only", "--timeout", "2m")
 	t.Log(out)
 	return out
 }

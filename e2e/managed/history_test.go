@@ -80,12 +80,12 @@ func TestNewNodesGetTheWholeLedger(t *testing.T) {
 		t.Errorf("the last backup ends at %d, the first at %d", last.Seqno, first.Seqno)
 	}
 	fetched := t.TempDir()
-	harness.In(".").Run(t, harness.Bin("synod"), "backup", "verify", "file://"+filepath.Join(w.dir, "backups"), last.Share, "--to", fetched)
 	dir := filepath.Join(fetched, "ledger")
 	cert := filepath.Join(t.TempDir(), "service_cert.pem")
 	if err := os.WriteFile(cert, []byte(w.network("bank").Status.ServiceCertificate), 0o600); err != nil {
 		t.Fatal(err)
 	}
+	harness.In(".").Run(t, harness.Bin("synod"), "backup", "verify", "file://"+filepath.Join(w.dir, "backups"), last.Share, "--to", fetched, "--service-cert", cert)
 	t.Log(harness.In(".").RunCombined(t, harness.Bin("synod"), "ledger", "verify", dir, "--service-cert", cert))
 	files, err := os.ReadDir(dir)
 	if err != nil || !slices.ContainsFunc(files, func(f os.DirEntry) bool { return strings.HasPrefix(f.Name(), "ledger_1-") }) {

@@ -124,7 +124,7 @@ try {
   await look(outsider, 'audit')
 
   const [record, receipt] = [join(dir, 'audit.json'), join(dir, 'receipt.json')]
-  execFileSync(binary, ['identity', 'audit', network.status.appUri, '--record', record])
+  execFileSync(binary, ['identity', 'audit', network.status.appUri, '--record', record, '--consistency-only'])
   writeFileSync(join(dir, 'service.pem'), network.status.serviceCertificate)
   execFileSync(binary, ['receipt', 'get', '2.3', '--url', network.status.appUri, '--service-cert', join(dir, 'service.pem'), '--out', receipt])
   await alone.page.getByRole('button', { name: 'A service' }).click()

@@ -242,7 +242,7 @@ func (w *world) collect(t *testing.T, s *service) {
 
 	w.synod(t, s.asMember("entry", "export", filepath.Join(s.dir, "export.jsonl"), "--receipts", "--collection", "subledger:0")...)
 	s.export = read(s.dir, "export.jsonl")
-	w.synod(t, "identity", "audit", s.url, "--record", filepath.Join(s.dir, "record.json"))
+	w.synod(t, "identity", "audit", s.url, "--service-cert", s.certificateFile(), "--record", filepath.Join(s.dir, "record.json"))
 	s.record = read(s.dir, "record.json")
 }
 

@@ -119,7 +119,7 @@ func TestZeroHostDataIsAcceptedWithAWarning(t *testing.T) {
 	for _, x := range []struct{ args, want string }{
 		{"attest policy " + url + " --out policy.json", "warning: the policy file allows nodes on which the host data is zero"},
 		{"identity verify " + url + " --policy policy.json", "\nwarning: the host data is zero"},
-		{"identity verify " + url + " -o json", `"warning": "the host data is zero`},
+		{"identity verify " + url + " --service-cert service_cert.pem -o json", `"warning": "the host data is zero`},
 	} {
 		if out, errs, code := runCommand(t, root, strings.Fields(x.args)...); code != 0 || !strings.Contains(out+errs, x.want) {
 			t.Errorf("%s: got %d %s%s, want 0 and %s", x.args, code, out, errs, x.want)

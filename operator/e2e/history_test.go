@@ -41,8 +41,7 @@ func TestReplacingKeepsLedger(t *testing.T) {
 	s.condition("bank", "LedgerWhole")
 	v.accept(client.Action{Name: "trigger_snapshot"}) // only finished files can be downloaded
 	s.wait("the whole ledger verifies", func() error {
-		d.synod("ledger", "download", "ledger", "--as", "member0")
-		out, err := d.try("", "synod", "ledger", "verify", "ledger", "--contains", all[2])
+		out, err := d.try("", "synod", "ledger", "download", "ledger", "--as", "member0", "--contains", all[2])
 		if err != nil {
 			return fmt.Errorf("%w: %s", err, out)
 		}

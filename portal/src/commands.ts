@@ -167,8 +167,10 @@ export const getIdentity = (url?: string) => command(`synod identity get --url $
 export const verifyIdentity = (url?: string) => command(`synod identity verify ${service(url)} --policy policy.json`)
 export const verifyEvidence = () => command('synod attest verify report.json --policy policy.json')
 export const writePolicy = (url?: string) => command(`synod attest policy ${address(url)} --out policy.json`)
-export const auditService = () => command(`synod identity audit ${address(undefined)} --record audit.json`)
+export const auditService = () =>
+  command(`synod identity audit ${address(undefined)} --record audit.json --consistency-only`)
 export const verifyReceipt = () => command('synod receipt verify receipt.json --service-cert service_cert.pem')
 export const verifyLedger = () => command('synod ledger verify ledger --service-cert service_cert.pem')
 export const verifyGovernance = () => command('synod ledger verify ledger --governance --service-cert service_cert.pem')
-export const showEntry = (txid: string) => command(`synod ledger show ledger ${quote(txid)}`)
+export const showEntry = (txid: string) =>
+  command(`synod ledger show ledger ${quote(txid)} --service-cert service_cert.pem`)

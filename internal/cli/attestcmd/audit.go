@@ -33,18 +33,19 @@ or could not be verified.
 
 The node reads its whole ledger for this: a long one needs a higher --timeout.
 The service must match each of --fingerprint, --service-cert and the policy's
-service_keys that you pass. Without any, the audit shows only that the responses
-are consistent, and not whose they are. A trust file also accepts a later key
-that members have signed.
+service_keys that you pass. Without any, the audit fails, unless you pass
+--consistency-only. A trust file also accepts a later key that members have
+signed.
 Without --policy, virtual nodes are accepted. Exit code 3: a check failed.`,
-		Example: `  synod identity audit https://127.0.0.1:8000
-  synod identity audit https://127.0.0.1:8000 --receipt receipt.json --record audit.json`,
+		Example: `  synod identity audit https://127.0.0.1:8000 --service-cert service_cert.pem
+  synod identity audit https://127.0.0.1:8000 --receipt receipt.json --record audit.json --consistency-only`,
 		Args: command.Args(cobra.MaximumNArgs(1)),
 	}
 	p, n, f := command.NewPrinter(env, c), command.NewConn(env, c), c.Flags()
 	fingerprint := f.String("fingerprint", "", fingerprintUsage)
 	receipt := f.String("receipt", "", "receipt to verify, JSON or COSE, also from before a recovery")
 	record := f.String("record", "", "write the node's responses to this file, for the verifier page")
+	command.AddConsistencyOnly(c)
 	c.RunE = func(cmd *cobra.Command, a []string) (err error) {
 		o := audit.Options{Live: true, AllowExpired: n.AllowExpired}
 		o.Evidence.Roots = env.Roots
@@ -55,6 +56,12 @@ Without --policy, virtual nodes are accepted. Exit code 3: a check failed.`,
 		replaced := *fingerprint != "" && !f.Changed("service-cert")
 		if err != nil && !replaced {
 			return err
+		}
+		if *fingerprint == "" && len(o.Services) == 0 && !o.Evidence.Policy.NamesService() {
+			err = command.RefuseKeyless(cmd)
+			if err != nil {
+				return err
+			}
 		}
 		if *receipt != "" {
 			if o.Receipt, err = command.ReadInput(env, *receipt); err != nil {

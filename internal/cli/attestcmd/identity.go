@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"synod/client"
+	"synod/internal/base/hint"
 	"synod/internal/base/sha256hex"
 	"synod/internal/cli/command"
 	"synod/internal/crypto/identity"
@@ -41,7 +42,8 @@ service's public key, and stays the same when the certificate is renewed.
 
 With a trust file (--policy), no fingerprint is needed: the command writes the
 certificate only if it verifies, also after a recovery that members have signed.
-Use it for curl, and for SDKs that take no trust file.
+Use it for curl, and for SDKs that take no trust file. Without a fingerprint or a
+trust file, --out replaces no certificate with another key.
 
 ` + jsonFingerprint,
 		Example: "  synod identity get --url https://127.0.0.1:8000 --out service_cert.pem",
@@ -88,6 +90,12 @@ Use it for curl, and for SDKs that take no trust file.
 			_, err := p.Raw().Write(shown.PEM())
 			return err
 		}
+		if !named {
+			err = command.RefuseOtherService(env, *out, fingerprint)
+		}
+		if err != nil {
+			return hint.Add(err, "to replace it, also pass --fingerprint with a value from a member, or a trust file with --policy. Otherwise name another file")
+		}
 		if *out != "" {
 			if err := command.Save(env.Stderr, *out, shown.PEM()); err != nil {
 				return err
@@ -132,6 +140,8 @@ join policy, constitution and application.
 --policy compares the values with a file that "synod attest policy" writes.
 With a trust file, the key must be the file's or one that members have signed,
 and the history must contain the transaction that the file records.
+Anybody can run the same code, so the command fails unless --service-cert or the
+policy names the service, or you pass --consistency-only.
 
 The node returns fresh evidence: it contains a random nonce, or that of --nonce.
 
@@ -154,6 +164,7 @@ Each step is "ok", "failed", "not compared" (nothing to compare with) or
 		Args: command.Args(cobra.MaximumNArgs(1)),
 	}
 	p, n, e := command.NewPrinter(env, c), command.NewConn(env, c), newEvidenceFlags(env, c)
+	command.AddConsistencyOnly(c)
 	c.RunE = func(cmd *cobra.Command, a []string) error {
 		o, err := e.options(cmd)
 		if err != nil {
@@ -170,6 +181,12 @@ Each step is "ok", "failed", "not compared" (nothing to compare with) or
 			return client.ErrNoServiceCertificate
 		case policy == nil, command.IsTrustFile(policy) && !policy.NamesCode():
 			o.AllowVirtual = true
+		}
+		if n.ServiceCert == "" && !policy.NamesService() {
+			err = command.RefuseKeyless(cmd)
+		}
+		if err != nil {
+			return err
 		}
 		o.Policy, err = followTrustFile(cmd.Context(), n)
 		if err != nil {

@@ -55,14 +55,27 @@ func (v *invocation) means(c *contexts.Context) bool {
 	case v.named:
 		// At another address, the context's trust refuses another service before a key is used.
 		return !elsewhere || !v.hasTrust() || v.trustsSame(c)
-	case namesServer(v.cmd): // the first argument is a network, or a store with the backups of several
+	case v.readsBackupItself():
+		return !v.hasTrust()
+	case namesServer(v.cmd): // the first argument is a network, or one of the server's stores
 		return v.env.used.relied && len(v.args) > 0 && v.args[0] == c.Managed.Network
 	case address == "":
 		return !v.hasTrust() || v.trustsSame(c)
-	case v.hasTrust(), v.isBelow("identity", "attest", "monitor"): // these are complete with an address
+	case v.hasTrust():
+		return false
+	case v.isBelow("identity verify", "identity audit"): // an impostor at the context's address must not pass as consistent
+	case v.isBelow("identity", "attest", "monitor"): // these are complete with an address
 		return false
 	}
 	return !elsewhere || v.isNodeOf(c, address)
+}
+
+// readsBackupItself reports whether the command verifies a file or a store's address, for which no server supplies a key.
+func (v *invocation) readsBackupItself() bool {
+	if !v.isBelow("backup verify") || len(v.args) == 0 {
+		return false
+	}
+	return len(v.args) == 1 || (strings.ContainsAny(v.args[0], `:/\.`) && !strings.HasPrefix(v.args[0], "store:"))
 }
 
 // trustsSame reports whether the user's own files name the context's service, and no other.

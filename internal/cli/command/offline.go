@@ -114,7 +114,7 @@ func (t *Trust) KeysHint(err error, usual string) string {
 		"If the service has kept the transaction, synod receipt get fetches a new receipt"
 }
 
-// LedgerChecker returns the check of ledger files. If the user has named no file, that is ledgercheck.Inspect.
+// LedgerChecker returns the check of ledger files. If the user has named no file, see RefuseKeyless.
 func (t *Trust) LedgerChecker(ctx context.Context) (ledgercheck.Checker, error) {
 	file, err := t.TrustFile(ctx)
 	switch {
@@ -123,7 +123,7 @@ func (t *Trust) LedgerChecker(ctx context.Context) (ledgercheck.Checker, error) 
 	case file != nil:
 		return file.Verify, nil
 	case t.ServiceCert == "":
-		return ledgercheck.Inspect, nil
+		return ledgercheck.Inspect, RefuseKeyless(t.command)
 	}
 	pins, err := t.Pins()
 	return ledgercheck.Trusting(pins), err

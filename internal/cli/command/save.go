@@ -4,7 +4,9 @@ import (
 	"fmt"
 	"io"
 	"path/filepath"
+	"slices"
 
+	"synod/internal/base/hint"
 	"synod/internal/base/textfile"
 	"synod/internal/crypto/leak"
 	"synod/internal/store/wholefile"
@@ -29,6 +31,18 @@ func Save(stderr io.Writer, name string, content []byte) error {
 		return err
 	}
 	return WriteFile(name, content)
+}
+
+// RefuseOtherService fails if a file has a certificate or a policy by which the user trusts a service, and none of its
+// keys is among the fingerprints. Receipts and backups of that service need the file, and scripts would take the new
+// service for the old one.
+func RefuseOtherService(env *Env, name string, fingerprints ...string) error {
+	keys := serviceKeys(env, name, name)
+	if len(keys) == 0 || slices.ContainsFunc(keys, func(key string) bool { return slices.Contains(fingerprints, key) }) {
+		return nil
+	}
+	return hint.Add(fmt.Errorf("%s is of another service, with the key %s, so the file stays as it is", name, ShortID(keys[0])),
+		"name another file, or move this one away")
 }
 
 // KeepTrusted is called before a command replaces the content of a file by next. If the file has a

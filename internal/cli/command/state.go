@@ -118,3 +118,6 @@ func (n *Conn) saveAnchor(ctx context.Context, cl *client.Client) {
 		Warn(n.env, "%s", state.NotSaved(err))
 	}
 }
+
+// EntryStateFile returns the file in which synod entry remembers the ledger with a key.
+func EntryStateFile(env *Env, key string) string { return env.State().Path("entry", key+".json") }

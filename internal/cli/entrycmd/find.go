@@ -27,7 +27,7 @@ Exit code 7: the node lists no entry for the file.`,
 	p, n := newPrinter(env, c), newAccess(env, c)
 	addFilters(c)
 	readSalt := addSaltFile(c)
-	limit := c.Flags().Uint("limit", 100, "most entries to list; 0: all")
+	limit := command.AddLimit(env, c, 100)
 	c.RunE = func(cmd *cobra.Command, a []string) error {
 		query, err := selection(cmd)
 		if err != nil {
@@ -46,7 +46,7 @@ Exit code 7: the node lists no entry for the file.`,
 			return err
 		}
 		defer l.Close()
-		found, more, err := l.FindFile(cmd.Context(), query, d, *limit)
+		found, more, err := l.FindFile(cmd.Context(), query, d, limit())
 		if err != nil {
 			return err
 		}
@@ -55,7 +55,7 @@ Exit code 7: the node lists no entry for the file.`,
 			return notFound(a[0], d, mayBeGone)
 		}
 		if more && !cmd.Flags().Changed("limit") {
-			command.Warn(env, "the file has more than these %d entries; --limit 0 lists all", *limit)
+			command.Warn(env, "the file has more than these %d entries; --limit 0 lists all", limit())
 		}
 		return printFound(p, a[0], d, found)
 	}

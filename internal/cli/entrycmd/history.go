@@ -142,7 +142,7 @@ func (h *history) keys(ctx context.Context, opts []client.Option) ([]string, err
 }
 
 func (h *history) fileOf(key string) stateFile {
-	return stateFile(h.conn.Env().State().Path("entry", key+".json"))
+	return stateFile(command.EntryStateFile(h.conn.Env(), key))
 }
 
 // save stores what the connection has verified since the last call.

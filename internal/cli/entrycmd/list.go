@@ -26,7 +26,8 @@ in the pack, and --limit counts lines.`,
 	}
 	p, n := newPrinter(env, c), newAccess(env, c)
 	addFilters(c)
-	limit, reverse := c.Flags().Uint("limit", 100, "most entries to list; 0: all"), c.Flags().Bool("reverse", false, "newest first")
+	readLimit := command.AddLimit(env, c, 100)
+	reverse := c.Flags().Bool("reverse", false, "newest first")
 	split := c.Flags().Bool("lines", false, "list each line of a pack by itself")
 	c.RunE = func(cmd *cobra.Command, _ []string) error {
 		query, err := selection(cmd)
@@ -36,8 +37,9 @@ in the pack, and --limit counts lines.`,
 		if *reverse {
 			query.Set("order", "desc")
 		}
-		if *limit > 0 && *limit < wire.PageMax {
-			query.Set("maxpagesize", fmt.Sprint(*limit+1))
+		limit := readLimit()
+		if limit > 0 && limit < wire.PageMax {
+			query.Set("maxpagesize", fmt.Sprint(limit+1))
 		}
 		l, err := n.connect(cmd)
 		if err != nil {
@@ -51,7 +53,7 @@ in the pack, and --limit counts lines.`,
 		listed, next := uint(0), ""
 		err = l.Pages(cmd.Context(), query, func(page []wire.Entry) (bool, error) {
 			for e := range entries.Rows(page, *split, *reverse) {
-				if listed++; *limit > 0 && listed > *limit {
+				if listed++; limit > 0 && listed > limit {
 					next = e.TransactionID
 					if e.Line > 0 {
 						next = fmt.Sprintf("line %d of %s", e.Line, next)

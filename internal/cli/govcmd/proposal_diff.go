@@ -50,6 +50,7 @@ The result is only valid for the current state of the tables.`,
 	n.AddSuccessions()
 	dirs := c.Flags().StringArray("ledger", nil, "take the tables from this ledger directory; may be repeated")
 	modules := c.Flags().Bool("bundle", false, "compare an application's modules, not its stated source")
+	command.AddConsistencyOnly(c)
 	c.RunE = func(cmd *cobra.Command, a []string) error {
 		body, state, err := proposalAndState(env, n, cmd, a[0], *dirs)
 		if err != nil {
@@ -157,7 +158,7 @@ func proposalAndState(env *command.Env, n *command.Conn, cmd *cobra.Command, arg
 	return body, state, err
 }
 
-// ledgerState reads the tables from ledger files, which must be those of the trusted service if one is named.
+// ledgerState reads the tables from ledger files, which must be those of the trusted service.
 func ledgerState(ctx context.Context, n *command.Conn, paths []string) (*propdiff.State, error) {
 	checker, err := n.LedgerChecker(ctx)
 	if err != nil {

@@ -2,6 +2,7 @@ package ledgercmd
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/base64"
@@ -19,6 +20,7 @@ import (
 
 	"synod"
 	"synod/client"
+	"synod/internal/base/ctxtime"
 	"synod/internal/base/hint"
 	"synod/internal/base/progress"
 	"synod/internal/cli/command"
@@ -44,8 +46,13 @@ continues the previous file. Then verifies the whole directory with
 --service-cert, also the files that were there before. Exit code 3: a file was
 damaged or changed. Remove it and the later ones, and run the command again.
 
+Fails unless the copy has all that was committed when the command began. If an
+earlier transaction is enough, pass it with --contains. If the directory lacks
+the first entries on purpose, pass --from.
+
 If retention has pruned the files, also fetches the snapshot with the state up
-to there into DIR/snapshots, and verifies it. Earlier files in DIR stay whole.
+to there into DIR/snapshots, and verifies it. DIR keeps each entry that it
+has, and the command names the files with data that members have erased.
 
 ` + verdict.CheckpointHelp + `
 
@@ -58,7 +65,7 @@ enabled_operator_features.`,
 	n.NoTimeout(c)
 	as := c.Flags().String("as", "", "use the client certificate NAME_cert.pem with NAME_privk.pem")
 	from := c.Flags().Uint64("from", 1, "first entry, if the directory is empty")
-	check := verdict.AddCheckpoint(env, c)
+	check := verdict.AddExtentFlags(env, c)
 	c.RunE = func(cmd *cobra.Command, a []string) error {
 		err := check.Prepare()
 		if err != nil {
@@ -74,8 +81,12 @@ enabled_operator_features.`,
 		}
 		defer done()
 		d := &ledgerCopy{client: cl, dir: a[0], next: synod.SeqNo(*from), part: partBytes}
-		commit, _ := nodewire.ReadCommit(ctx, cl.Get) // without it, the progress has no total
+		commit, err := nodewire.ReadCommit(ctx, cl.Get)
+		if err != nil && check.Contains.IsZero() {
+			return fmt.Errorf("ask how far the service has committed: %w", err)
+		}
 		d.committed = commit.SeqNo
+		d.wanted = cmp.Or(check.Contains, commit).SeqNo
 		if err := d.run(ctx); err != nil {
 			return err
 		}
@@ -97,10 +108,6 @@ enabled_operator_features.`,
 			return command.LedgerError(err)
 		}
 		r := check.Ledger
-		for _, path := range d.differing {
-			command.Warn(env, "%s is not what the service has committed, and was left as it is. It is damaged or from a node's disk, "+
-				"or the service was rolled back. Move it out of the directory, and download again", path)
-		}
 		command.NoteFloor(env, r)
 		command.NotePruned(env, r)
 		command.WarnOfUnchecked(env, r)
@@ -114,11 +121,22 @@ enabled_operator_features.`,
 		if err != nil {
 			return err
 		}
-		committed := compareWithCommit(ctx, env, cl, r.Good)
+		var node nodewire.NodeState
+		_, _ = cl.Get(ctx, "/node/state", &node) // it only improves the notes
+		erased, err := erasedFiles(d.dir, node.Retention)
+		if err != nil {
+			return err
+		}
+		var committed *synod.TxID
+		if !commit.IsZero() {
+			committed = &commit
+		}
 		first, state := min(d.first, r.Chunks[0].First), "verified"
 		if first > 1 {
 			state = fmt.Sprintf("lacks entries 1 to %d, and is verified from %d", first-1, first)
 		}
+		mayBeginLater := cmd.Flags().Changed("from") || !r.After.IsZero()
+		env.FailAtEnd(cmp.Or(d.checkSame(), d.checkStart(first, mayBeginLater), d.checkEnd(r.Good, node.LedgerFirstSeqno)))
 		result := map[string]any{
 			"fetched": d.fetched, "bytes": d.bytes, "from": first, "to": d.next - 1, "verified_to": r.Good, "committed": committed, "trusted": r.Trusted,
 		}
@@ -133,6 +151,11 @@ enabled_operator_features.`,
 			result["snapshot"] = d.base.path
 			fmt.Fprintf(&ranges, "snapshot  %s has the state that the pruned files lack: keep it with them\n", d.base.path)
 		}
+		if len(erased) > 0 {
+			result["erased_files"] = erased
+			fmt.Fprintf(&ranges, "erased    the copy still has data that members have erased, in %s, such as %s. To erase it here too, download into a new directory, and delete this one\n",
+				command.Counted(len(erased), "file"), erased[0])
+		}
 		check.PrintRanges(&ranges)
 		return p.Line(result, "fetched %d files, %d bytes; the directory ends at entry %d, %s up to %s\n%s%s",
 			len(d.fetched), d.bytes, d.next-1, state, r.Good, &ranges, command.WhoseLedger(r))
@@ -140,25 +163,34 @@ enabled_operator_features.`,
 	return c
 }
 
-// compareWithCommit says what a copy lacks. CCF's nodes send only complete files, which may be months old.
-// It returns the last committed transaction, or nil if the node does not name it.
-func compareWithCommit(ctx context.Context, env *command.Env, cl *client.Client, end synod.TxID) *synod.TxID {
-	commit, err := nodewire.ReadCommit(ctx, cl.Get)
-	var state nodewire.NodeState
-	_, _ = cl.Get(ctx, "/node/state", &state) // it only improves the advice
-	switch {
-	case state.LedgerFirstSeqno > end.SeqNo+1:
-		command.Warn(env, "the copy ends at transaction %s, because the node lacks the ledger file with the next one. It has those from %d on. "+
-			"Download again from another node, or put that file back from a backup", end, state.LedgerFirstSeqno)
-		return &commit
-	case err != nil:
-		command.Warn(env, "the copy ends at transaction %s, and the node does not say whether the service has committed more: %v", end, err)
+// checkSame fails if the directory has evidence of another history.
+func (d *ledgerCopy) checkSame() error {
+	if len(d.differing) == 0 {
 		return nil
-	case commit.SeqNo > end.SeqNo:
-		command.Warn(env, "the copy ends at transaction %s, but the service has committed up to %s. Download again for the rest. "+
-			"If the nodes send only complete files, first have the members pass this proposal: synod proposal create --action trigger_ledger_chunk", end, commit)
 	}
-	return &commit
+	return hint.Add(command.Unverified(fmt.Errorf("%s is not what the service has committed, and was left as it is", strings.Join(d.differing, ", "))),
+		"the file is damaged or from a node's disk, or the service was rolled back. Move it out of the directory, and download again")
+}
+
+func (d *ledgerCopy) checkStart(first synod.SeqNo, mayBeginLater bool) error {
+	if first == 1 || mayBeginLater {
+		return nil
+	}
+	return hint.Add(fmt.Errorf("the copy is incomplete: %s lacks entries 1 to %d", d.dir, first-1),
+		fmt.Sprintf("put those files back, or download into a new directory. If you want only the later entries, pass --from %d", first))
+}
+
+// checkEnd fails if the copy ends early. nodeFirst is the first entry that the node has, or 0.
+func (d *ledgerCopy) checkEnd(end synod.TxID, nodeFirst synod.SeqNo) error {
+	if end.SeqNo >= d.wanted {
+		return nil
+	}
+	advice := "download again. CCF's nodes send only complete files: first have the members pass the action trigger_ledger_chunk. " +
+		"If an earlier transaction is enough, pass it with --contains"
+	if nodeFirst > end.SeqNo+1 {
+		advice = fmt.Sprintf("the node has only the entries from %d on. Download again from another node, or put the missing file back from a backup", nodeFirst)
+	}
+	return hint.Add(fmt.Errorf("the copy is incomplete: it ends at transaction %s, but the service has committed up to entry %d", end, d.wanted), advice)
 }
 
 // partBytes is how much of a file is asked for at once. A request has a time limit, so the part shrinks on a
@@ -178,11 +210,13 @@ type ledgerCopy struct {
 	dir     string
 	next    synod.SeqNo // the entry to fetch
 	first   synod.SeqNo // of the directory
+	wanted  synod.SeqNo // the entry that the copy must reach
 	fetched []string    // complete files
 	bytes   int64
 	part    int64 // see partBytes
 
-	differing []string // open files with other bytes than the service has
+	openFrom  synod.SeqNo // the entry after the committed files
+	differing []string    // open files with other bytes than the service has
 	base      baseSnapshot
 
 	// These are for the progress. It counts entries, because a node does not say how large its ledger is.
@@ -235,8 +269,37 @@ func (d *ledgerCopy) run(ctx context.Context) error {
 		d.first, d.next = files[0].First, files[len(files)-1].Last+1
 	}
 	d.start, d.began = d.next, time.Now()
+	d.openFrom = d.next
 	d.base.prunedTo = prunedTo(files)
-	err = d.completeFiles(ctx, len(files) == 0)
+	err = d.fetch(ctx, len(files) == 0)
+	// A follower may lag, and a file that has just been completed is for a moment neither open nor committed.
+	for round := 1; err == nil && d.next <= d.wanted && len(d.differing) == 0 && round < attemptsMax; round++ {
+		err = ctxtime.Sleep(ctx, time.Duration(round)*roundPause)
+		if err == nil {
+			err = d.fetch(ctx, len(files)+len(d.fetched) == 0)
+		}
+	}
+	if err != nil {
+		return err
+	}
+	if d.next == d.first && len(d.differing) > 0 {
+		return d.checkSame()
+	}
+	if d.next == d.first {
+		return hint.Add(fmt.Errorf("entry %d is not in a committed ledger file yet", d.next),
+			"files are completed by the action trigger_ledger_chunk, and by each snapshot")
+	}
+	err = os.RemoveAll(parts) // it may have the beginning of a file that the service has pruned since
+	if err != nil {
+		return err
+	}
+	return ledger.Disk().SyncDir(d.dir)
+}
+
+// fetch gets all that the node offers now. isEmpty says that the directory has no committed file yet.
+func (d *ledgerCopy) fetch(ctx context.Context, isEmpty bool) error {
+	d.next = d.openFrom // openFile finds by itself how far the open file reaches
+	err := d.completeFiles(ctx, isEmpty)
 	// The transaction that proves a snapshot may be in a later file, and the horizon may move meanwhile.
 	for round := 0; err == nil && !d.base.isEnough() && round < attemptsMax; round++ {
 		err = d.findSnapshot(ctx)
@@ -251,26 +314,19 @@ func (d *ledgerCopy) run(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	d.openFrom = d.next
 	err = d.openFile(ctx)
 	if err != nil {
 		return fmt.Errorf("fetch the entries from %d on: %w", d.next, err)
 	}
-	if d.next == d.first && len(d.differing) > 0 {
-		return command.Unverified(fmt.Errorf("%s is not what the service has committed: move it out of the directory, and download again", d.differing[0]))
-	}
-	if d.next == d.first {
-		return hint.Add(fmt.Errorf("entry %d is not in a committed ledger file yet", d.next),
-			"files are completed by the action trigger_ledger_chunk, and by each snapshot")
-	}
-	err = os.RemoveAll(parts) // it may have the beginning of a file that the service has pruned since
-	if err != nil {
-		return err
-	}
-	return ledger.Disk().SyncDir(d.dir)
+	return nil
 }
 
-// attemptsMax is how often a download begins a file, or looks for a snapshot, while the service prunes.
+// attemptsMax is how often a download begins a file, looks for a snapshot, or asks for the newest entries.
 const attemptsMax = 4
+
+// roundPause is the first pause before a download asks again for the newest entries.
+const roundPause = 250 * time.Millisecond
 
 // completeFiles fetches the committed files from the next entry on. isEmpty says that the directory has none yet.
 func (d *ledgerCopy) completeFiles(ctx context.Context, isEmpty bool) error {

@@ -29,7 +29,10 @@ import (
 // headerBytes is the size of a ledger file's header. It is zero while the file has no positions table.
 const headerBytes = 8
 
-var errDiffers = errors.New("the file has other bytes than the service")
+var (
+	errDiffers = errors.New("the file has other bytes than the service")
+	errHasMore = errors.New("the file has entries that retention has removed")
+)
 
 func isNotFound(err error) bool { return synod.HasStatus(err, http.StatusNotFound) }
 
@@ -74,7 +77,7 @@ func (d *ledgerCopy) findOpenFile(ctx context.Context) (none ledger.PrefixName, 
 	}
 	name, ok := ledger.ParsePrefixName(head.Header.Get(nameHeader))
 	if !ok || name.Start != d.next {
-		return none, nil // the file has just been completed, and the next download gets it
+		return none, nil // the file has just been completed, and the next round gets it
 	}
 	if d.next > d.first || d.next == 1 {
 		return name, nil
@@ -166,7 +169,7 @@ func (d *ledgerCopy) extend(path string, at int64, entries []byte) error {
 	})
 }
 
-// dropReplaced removes each open file whose bytes are all in a complete file, or were before retention pruned that.
+// dropReplaced removes each open file whose entries are all in a complete file.
 func (d *ledgerCopy) dropReplaced() error {
 	files, skipped, err := ledger.List(d.dir)
 	if err != nil {
@@ -186,12 +189,16 @@ func (d *ledgerCopy) dropReplaced() error {
 		} else {
 			err = checkContained(path, c.File)
 		}
-		if err == nil {
+		switch {
+		case err == nil:
 			err = wholefile.Remove(path)
-		}
-		if errors.Is(err, errDiffers) {
+		case errors.Is(err, errHasMore):
+			err = d.setAside(path)
+		case errors.Is(err, errDiffers):
 			d.differing = append(d.differing, path)
-		} else if err != nil {
+			err = nil
+		}
+		if err != nil {
 			return err
 		}
 	}
@@ -230,6 +237,7 @@ func checkContained(open, complete string) error {
 }
 
 // checkPrunedFrom returns errDiffers unless a pruned file has the leaf of each entry of an open one, and each entry that must stay.
+// It returns errHasMore if the pruned file has only the leaf of some.
 func checkPrunedFrom(open string, pruned ledger.Chunk) error {
 	part, err := os.Open(filepath.Clean(open))
 	if err != nil {
@@ -250,14 +258,18 @@ func checkPrunedFrom(open string, pruned ledger.Chunk) error {
 	if oursErr != nil || theirsErr != nil {
 		return errDiffers
 	}
+	var result error
 	for {
 		had, oursErr := ours.Next()
 		if errors.Is(oursErr, io.EOF) {
-			return nil
+			return result
 		}
 		got, theirsErr := theirs.Next()
 		if oursErr != nil || theirsErr != nil || had.Leaf() != got.Leaf() || had.Kept() != got.Kept() {
 			return errDiffers
+		}
+		if got.Pruned {
+			result = errHasMore
 		}
 	}
 }

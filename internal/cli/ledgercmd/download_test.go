@@ -5,11 +5,14 @@ import (
 	"errors"
 	"net/http"
 	"os"
+	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
 
+	"synod"
 	"synod/client"
+	"synod/internal/base/hint"
 	"synod/internal/base/progress"
 	"synod/internal/managed/provision/provisiontest"
 	"synod/internal/store/ledger"
@@ -44,5 +47,19 @@ func TestDownloadGoesOnOverASlowLinkThatBreaks(t *testing.T) {
 	ctx := progress.Listen(t.Context(), func(progress.Status) { reports++ })
 	if err := errors.Join(d.fill(ctx, f, "/", name, size), f.Close()); err != nil || d.bytes != size || reports < 2 {
 		t.Errorf("got %d bytes, %d reports of progress and %v, want %d bytes, and a report for each part", d.bytes, reports, err, size)
+	}
+}
+
+func TestCopyThatEndsBeforeTheCommitIsNoSuccess(t *testing.T) {
+	t.Parallel()
+	d := &ledgerCopy{wanted: 40}
+	for _, c := range []struct {
+		end, nodeFirst synod.SeqNo
+		advice         string
+	}{{39, 1, "trigger_ledger_chunk"}, {20, 30, "another node"}, {40, 1, ""}, {45, 1, ""}} {
+		err := d.checkEnd(synod.TxID{View: 2, SeqNo: c.end}, c.nodeFirst)
+		if (err == nil) != (c.advice == "") || !strings.Contains(hint.Of(err), c.advice) {
+			t.Errorf("a copy up to %d: got %v with the hint %q, want %q", c.end, err, hint.Of(err), c.advice)
+		}
 	}
 }

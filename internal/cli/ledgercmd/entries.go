@@ -14,6 +14,7 @@ import (
 )
 
 func ledgerTrustFlags(env *command.Env, c *cobra.Command) *command.Trust {
+	command.AddConsistencyOnly(c)
 	return command.NewOfflineTrust(env, c, "current certificate of the ledger's service, PEM")
 }
 

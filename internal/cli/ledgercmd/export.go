@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"synod"
+	"synod/internal/base/hint"
 	"synod/internal/cli/command"
 	"synod/internal/store/wholefile"
 	"synod/internal/verify/ledgercheck"
@@ -25,14 +26,15 @@ func newLedgerExport(env *command.Env) *cobra.Command {
 		Short: "Write the entries of a ledger as JSON, one on each line",
 		Long: `Writes the entries of a ledger in the format of synod ledger show -o json, one on
 each line: the writes to public tables, the digests, and the size of the
-encrypted private part. Name read-only ledger directories as well. Earlier files
-need not exist. Entries that retention has removed are left out, with a note.
+encrypted private part. Name read-only ledger directories as well. The command
+fails if the files lack entries between --from and --to. Entries that retention
+has removed are left out, with a note.
 
 The entries are first verified with --service-cert, whose fingerprint is then in
-"trusted". Without it, the files are only checked for consistency. Entries after
-the last signature have "signed": false, and that signature itself has null.
+"trusted". Entries after the last signature have "signed": false, and that
+signature itself has null.
 Exit code 3: the files were damaged or changed, or are of another service.` + formsHelp,
-		Example: "  synod ledger export workspace/0.ledger --table public:records --out records.jsonl",
+		Example: "  synod ledger export workspace/0.ledger --service-cert service_cert.pem --table public:records --out records.jsonl",
 		Args:    command.Args(cobra.MinimumNArgs(1)),
 	}
 	from := c.Flags().Uint64("from", 1, "begin with this entry")
@@ -95,18 +97,26 @@ func (x *exporter) run(ctx context.Context, dirs []string, out io.Writer) error 
 	command.NoteFloor(x.env, r)
 	command.NotePruned(x.env, r)
 	command.WarnOfUnchecked(x.env, r)
-	if wanted, first := max(x.part.First, 1), r.Chunks[0].First; first > wanted {
-		command.Warn(x.env, "entries %d to %d are missing: the files begin after them", wanted, first-1)
-	}
-	switch {
-	case x.part.Last == 0:
+	if x.part.Last == 0 {
 		command.Note(x.env, "the files end at transaction %s; the service may have committed more", r.Last)
-	case x.part.Last > r.Last.SeqNo:
-		command.Warn(x.env, "entries %d to %d are missing: the files end at transaction %s", r.Last.SeqNo+1, x.part.Last, r.Last)
 	}
 	if r.Unsigned > 0 && (x.part.Last == 0 || x.part.Last > r.Good.SeqNo) {
 		command.Warn(x.env, "%s", command.UnsignedEntries(r))
 	}
 	command.WarnOfUnreadFiles(x.env, r)
+	return x.checkRange(r)
+}
+
+// checkRange fails if the files lack some of the wanted entries.
+func (x *exporter) checkRange(r *ledgercheck.Report) error {
+	wanted, first := max(x.part.First, 1), r.Chunks[0].First
+	switch {
+	case first > wanted:
+		return hint.Add(fmt.Errorf("the export is incomplete: entries %d to %d are missing, because the files begin after them", wanted, first-1),
+			fmt.Sprintf("name all directories of the ledger, or pass --from %d", first))
+	case x.part.Last > r.Last.SeqNo:
+		return hint.Add(fmt.Errorf("the export is incomplete: entries %d to %d are missing, because the files end at transaction %s", r.Last.SeqNo+1, x.part.Last, r.Last),
+			"add the later files, or run synod ledger download again")
+	}
 	return nil
 }

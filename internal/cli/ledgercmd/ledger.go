@@ -88,11 +88,10 @@ func newLedgerShow(env *command.Env) *cobra.Command {
 		Use:   "show DIR TRANSACTION|SEQNO",
 		Short: "Show one entry: its header and what it wrote to public tables",
 		Long: `Shows one entry of a ledger. Private tables are encrypted; only the size of
-their part is shown. The entry is verified with --service-cert. Without it, its
-file is only checked for consistency. An entry after the last signature is
-marked as unsigned. Exit code 3: the files were damaged or changed, or are of
-another service.` + formsHelp,
-		Example: "  synod ledger show workspace/0.ledger 2.17\n  synod ledger show workspace/0.ledger 17 -o json",
+their part is shown. The entry is verified with --service-cert or --policy. An
+entry after the last signature is marked as unsigned. Exit code 3: the files
+were damaged or changed, or are of another service.` + formsHelp,
+		Example: "  synod ledger show workspace/0.ledger 2.17 --service-cert service_cert.pem\n  synod ledger show workspace/0.ledger 17 -o json",
 		Args:    command.Args(cobra.ExactArgs(2)),
 	}
 	p := command.NewPrinter(env, c)

@@ -30,7 +30,8 @@ error. Exit code 3: the files were damaged or changed; the message contains file
 and offset.
 
 The files alone do not show which service wrote them. Pass the service's
-certificate with --service-cert. Without it, the result is only "consistent".
+certificate with --service-cert. Without it, the command fails, unless you pass
+--consistency-only. The result is then only "consistent".
 Entries after the last signature are reported as unsigned, and are not counted.
 In a committed file they are an error.
 

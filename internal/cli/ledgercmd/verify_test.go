@@ -44,7 +44,7 @@ func TestVerifyReadsAWholeLedgerOnce(t *testing.T) {
 		}
 		var out bytes.Buffer
 		c, steps := newLedgerVerify(&command.Env{Stdout: &out, Stderr: io.Discard, Getenv: func(string) string { return "" }}), map[string]bool{}
-		c.SetArgs([]string{dir, "-o", "json"})
+		c.SetArgs([]string{dir, "--consistency-only", "-o", "json"})
 		err = c.ExecuteContext(progress.Listen(t.Context(), func(s progress.Status) { steps[s.Step] = true }))
 		var got struct{ Cut *recovery.Cut }
 		want, refusal := recovery.Forecast(t.Context(), dir)
@@ -76,7 +76,7 @@ func TestSecondSignatureIsReportedAsUnchecked(t *testing.T) {
 		} {
 			var out bytes.Buffer
 			c := x.command(&command.Env{Stdout: &out, Stderr: &out, Getenv: func(string) string { return "" }})
-			c.SetArgs(x.args)
+			c.SetArgs(append(x.args, "--consistency-only"))
 			err := c.ExecuteContext(t.Context())
 			if err != nil || strings.Contains(out.String(), x.want) != second {
 				t.Errorf("%s %v, second signature %t: got %v and\n%s", c.Name(), x.args[1:], second, err, &out)
@@ -126,7 +126,7 @@ func TestInterruptedVerifySavesWholeFiles(t *testing.T) {
 	} {
 		c := newLedgerVerify(&command.Env{Stdout: io.Discard, Stderr: io.Discard, Getenv: func(string) string { return "" }})
 		c.SilenceErrors, c.SilenceUsage = true, true
-		c.SetArgs([]string{dir, "--checkpoint", file, "--service-cert", step.cert})
+		c.SetArgs([]string{dir, "--checkpoint", file, "--service-cert", step.cert, "--consistency-only"})
 		err := c.ExecuteContext(&interruption{t.Context(), step.entries})
 		saved = ledgercheck.Checkpoint{}
 		if text, missing := os.ReadFile(file); missing == nil && json.Unmarshal(text, &saved) != nil || !errors.Is(err, step.err) || saved.Through.SeqNo != step.through {

@@ -13,6 +13,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"synod"
 	"synod/internal/base/hint"
 	"synod/internal/base/printable"
 	"synod/internal/cli/command"
@@ -33,9 +34,9 @@ entry, root and signature of its ledger, and the receipt of its snapshot.
 FILE is a downloaded backup: its .tar or .tar.gz, or the unpacked directory.
 
 The key in --service-cert must have signed the ledger. The server also uses its
-record of the network's keys. Without either, the command only shows that the
-files are consistent, and not whose they are. A trust file (--policy) replaces
-the certificate, and also accepts the keys whose succession members have signed.
+record of the network's keys. Without either, the command fails, unless you pass
+--consistency-only. A trust file (--policy) replaces the certificate, and also
+accepts the keys whose succession members have signed.
 
 ` + verdict.Help + `
 The files are fetched into a directory beside it, which stays only after an
@@ -55,6 +56,7 @@ can read them. After an interruption, it continues.` + whereHelp,
 	to := c.Flags().String("to", "", "new directory for the files")
 	check := verdict.AddFlags(env, c)
 	trust := command.NewOfflineTrust(env, c, backupCertHelp)
+	command.AddConsistencyOnly(c)
 	n := newControl(env, c)
 	asOf := addAsOf(c)
 	c.RunE = func(cmd *cobra.Command, argv []string) error {
@@ -71,6 +73,9 @@ can read them. After an interruption, it continues.` + whereHelp,
 			return err
 		}
 		v := &backupVerifier{env: env, printer: p, keys: keys, check: check, to: *to}
+		if keys.source == "" {
+			v.keyless = command.RefuseKeyless(cmd)
+		}
 		if len(argv) == 1 {
 			_, err = os.Stat(argv[0])
 			if err != nil || !asOf.IsZero() {
@@ -106,10 +111,14 @@ type backupVerifier struct {
 	keys    backupKeys
 	check   *verdict.Check
 	to      string // the directory that keeps the files, or ""
+	keyless error  // is set if only the server can supply the key that the check needs
 }
 
 // downloaded verifies an archive or its directory. It writes nothing there.
 func (v *backupVerifier) downloaded(ctx context.Context, path string) error {
+	if v.keyless != nil {
+		return v.keyless
+	}
 	scratch := &unpack.Scratch{}
 	defer command.RemoveUnpacked(v.env, scratch)
 	dir, err := scratch.Top(ctx, path)
@@ -128,6 +137,9 @@ func (v *backupVerifier) downloaded(ctx context.Context, path string) error {
 
 // stored verifies a backup in a store on this machine, and records the result there.
 func (v *backupVerifier) stored(ctx context.Context, st backup.Store, name string) error {
+	if v.keyless != nil {
+		return v.keyless
+	}
 	return v.run(ctx, func() (*backup.Check, error) {
 		found, err := v.fetch(ctx, st, name)
 		// With a checkpoint, a success does not cover the earlier files, and a failure may be the checkpoint's.
@@ -219,12 +231,20 @@ func (v *backupVerifier) printServerCheck(found model.BackupCheck) error {
 	if err != nil {
 		return err
 	}
+	if found.Trusted == nil && v.keyless != nil {
+		return fmt.Errorf("the server has no record of the key that has signed the backup: %w", v.keyless)
+	}
+	end, _ := synod.ParseTxID(found.SignedUpTo) // an end that cannot be read lacks everything
+	lacks := verdict.Lacks(v.env, found.Trusted, &ledgercheck.Signed{Good: end})
 	printWarnings(v.env, found.Warnings)
 	if v.printer.WantsJSON() {
 		// With the keys of run, so that a script reads both results alike.
 		ledger := map[string]any{"verified": true, "entries": found.Entries, "good": found.SignedUpTo, "trusted": found.Trusted}
 		if found.Recorded != "" {
 			ledger["contains"] = found.Recorded
+		}
+		if !lacks.IsZero() {
+			ledger["lacks"] = lacks
 		}
 		result := map[string]any{"Files": found.Files, "Bytes": found.SizeBytes, "Entries": found.Entries, "Good": found.SignedUpTo, "trusted": found.Trusted, "ledger": ledger}
 		if len(found.Warnings) > 0 {
@@ -236,6 +256,7 @@ func (v *backupVerifier) printServerCheck(found model.BackupCheck) error {
 	_, _ = fmt.Fprintf(w, "%s: %s\n", verdict.Word(found.Trusted != nil), command.Counted(found.Entries, "entry"))
 	_, _ = fmt.Fprintf(w, "origin    %s\n", printable.Escape(command.WhoseLedger(&ledgercheck.Report{Trusted: found.Trusted})))
 	verdict.PrintGood(w, printable.Escape(found.SignedUpTo))
+	verdict.PrintLacks(w, lacks)
 	if found.Recorded == "" {
 		verdict.PrintEnd(w, "the server names no record of this backup. To demand a transaction, pass the store's address and --contains")
 	} else {

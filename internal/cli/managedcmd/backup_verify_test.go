@@ -48,7 +48,7 @@ func (s storedBackups) verify(ctx context.Context, args ...string) (string, map[
 	var out bytes.Buffer
 	c := newBackupVerify(&command.Env{Stdout: &out, Stderr: &out, Getenv: func(string) string { return "" }})
 	c.SilenceErrors, c.SilenceUsage = true, true
-	c.SetArgs(append([]string{"file://" + s.dir}, args...))
+	c.SetArgs(append([]string{"--consistency-only", "file://" + s.dir}, args...))
 	steps := map[string]int64{}
 	err := c.ExecuteContext(progress.Listen(ctx, func(s progress.Status) { steps[s.Step] = s.Total }))
 	return out.String(), steps, err

@@ -242,16 +242,29 @@ func (h *identityHistory) savePrevious(env *command.Env, network, file string) e
 				"a recovered service does so only when it opens. Until then, use the certificate that you had before the recovery")
 		}
 	}
-	return command.Save(env.Stderr, file, []byte(previous.Certificate))
+	return h.write(env, file, []byte(previous.Certificate))
 }
 
 func (h *identityHistory) save(env *command.Env, file string) error {
 	if h.trusted != nil {
-		return command.Save(env.Stderr, file, h.trusted.HistoryPEM())
+		return h.write(env, file, h.trusted.HistoryPEM())
 	}
 	var text []byte
 	for _, id := range h.all {
 		text = append(text, id.Certificate...)
+	}
+	return h.write(env, file, text)
+}
+
+// write replaces a file of certificates only if that has a key of this network.
+func (h *identityHistory) write(env *command.Env, file string, text []byte) error {
+	var keys []string
+	for _, id := range h.all {
+		keys = append(keys, id.Fingerprint)
+	}
+	err := command.RefuseOtherService(env, file, keys...)
+	if err != nil {
+		return err
 	}
 	return command.Save(env.Stderr, file, text)
 }

@@ -42,7 +42,8 @@ written to the same directory. Run the command again to resume after a failure.
 An existing network keeps its tags, and each setting that you do not pass.
 If a recovery waits for votes or shares, the command replaces no file, and tells
 you how to approve the recovery. After a recovery, the command takes the new key
-only if the trust file accepts that key.
+only if the trust file accepts that key. If the directory has the certificate of
+a network that is gone, the command founds no new one in its place.
 
 With --kind ledger, the member is also the ledger's administrator.
 
@@ -221,7 +222,7 @@ func (u *networkUp) keys(member string) error {
 }
 
 // check writes the charter beside the member's keys, and compares the service with it.
-func (u *networkUp) check(ctx context.Context, c *client.Client, net *networkResource, own charter.Own, serviceCert string) (*activation.Checked, error) {
+func (u *networkUp) check(ctx context.Context, c *client.Client, net *networkResource, own charter.Own) (*activation.Checked, error) {
 	want := activate.Expected{Members: []charter.Own{own}, Policy: u.policy}
 	file := filepath.Join(u.dir, "charter.json")
 	text := u.charter
@@ -236,11 +237,7 @@ func (u *networkUp) check(ctx context.Context, c *client.Client, net *networkRes
 		}
 	}
 	in := charter.Input{Members: want.Members, Charter: text, Policy: u.policy, Roots: u.env.Roots}
-	changes, err := u.changesSinceEarlierRun(ctx, c, in, net.Name, serviceCert)
-	if err != nil {
-		return nil, err
-	}
-	want.AcceptChanges = changes
+	want.AcceptChanges = u.changesSinceEarlierRun(ctx, c, in)
 	return activate.Check(ctx, u.env, c, net.Properties.AppURI, want)
 }
 
@@ -258,16 +255,14 @@ func (u *networkUp) open(ctx context.Context, cl *armclient.Client, net *network
 	if err := u.refuseRecoveringNode(ctx, c, net, member, serviceCert); err != nil {
 		return err
 	}
-	m := client.NewMember(c, signer)
-	checked, err := u.check(ctx, c, net, activate.Own(u.env, member, m.ID()), serviceCert)
+	err = u.refuseUnsignedKey(ctx, c, net.Name, serviceCert)
 	if err != nil {
 		return err
 	}
-	if u.saved != nil && checked.Saved == nil { // no charter has proven the key in this run
-		err = u.refuseUnsignedKey(ctx, c, net.Name, serviceCert)
-		if err != nil {
-			return err
-		}
+	m := client.NewMember(c, signer)
+	checked, err := u.check(ctx, c, net, activate.Own(u.env, member, m.ID()))
+	if err != nil {
+		return err
 	}
 	if err := command.Save(u.env.Stderr, serviceCert, []byte(net.Properties.ServiceCertificate)); err != nil {
 		return err
@@ -290,14 +285,13 @@ func (u *networkUp) open(ctx context.Context, cl *armclient.Client, net *network
 			return err
 		}
 	}
-	err = u.writeTrustFile(ctx, c, checked.Saved != nil && checked.Changes == "")
+	err = u.writeTrustFile(ctx, c)
 	if err != nil && ctx.Err() != nil {
 		return err
 	}
 	if err != nil { // the network works without one
 		command.Warn(u.env, "no trust file was written: %s", err)
 	}
-	// Once the activation is noted, no later run replaces the trust file of a deleted network. So this comes after that file.
 	activate.Finish(ctx, u.env, c, checked)
 	u.onHardware = checked.Hardware
 	if err := u.settleChoice(ctx, c, &net.Properties); err != nil {
@@ -309,17 +303,16 @@ func (u *networkUp) open(ctx context.Context, cl *armclient.Client, net *network
 	return nil
 }
 
-// writeTrustFile writes the file with which clients follow the network through recoveries. founded
-// says that the saved charter has proven the service's key in this run.
-func (u *networkUp) writeTrustFile(ctx context.Context, c *client.Client, founded bool) error {
+// writeTrustFile writes the file with which clients follow the network through recoveries. It replaces none.
+func (u *networkUp) writeTrustFile(ctx context.Context, c *client.Client) error {
 	name := u.trustFileName()
 	base := u.policy
-	if _, err := os.Stat(name); err == nil && !founded {
-		// Only the server vouches for the key in this run, so it has to follow from the file of the first run.
-		base, err = command.ReadPolicy(u.env, name)
+	if fileExists(name) {
+		earlier, err := command.ReadPolicy(u.env, name)
 		if err != nil {
 			return err
 		}
+		base = earlier
 	}
 	file, err := records.TrustFile(ctx, c, base)
 	if err != nil {

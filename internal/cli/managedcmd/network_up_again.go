@@ -32,7 +32,7 @@ func (u *networkUp) requestFor(ctx context.Context, cl *armclient.Client, wanted
 	var existing networkResource
 	_, err := cl.Do(ctx, armclient.Call{Method: http.MethodGet, Path: u.path}, &existing)
 	if missing(err) {
-		return wanted, nil
+		return wanted, u.refuseSecondFounding(serviceCert)
 	}
 	if err != nil {
 		return wanted, err
@@ -43,7 +43,7 @@ func (u *networkUp) requestFor(ctx context.Context, cl *armclient.Client, wanted
 	}
 	wanted.Tags = existing.Tags
 	if existing.Properties.ServiceCertificate == "" { // this request founds the service, so it must fit its charter
-		return wanted, nil
+		return wanted, u.refuseSecondFounding(serviceCert)
 	}
 	u.recogniseNewKey(ctx, &existing.Properties)
 	u.keepsSettings = !u.passed("app-type") && !u.passed("policy")
@@ -54,6 +54,17 @@ func (u *networkUp) requestFor(ctx context.Context, cl *armclient.Client, wanted
 		wanted.Properties.DeploymentType = nil
 	}
 	return wanted, nil
+}
+
+// refuseSecondFounding is for a run that would found a service. If the member trusts one of this name, that service has
+// disappeared, and all later commands would take an empty ledger for it.
+func (u *networkUp) refuseSecondFounding(serviceCert string) error {
+	if !fileExists(serviceCert) && !fileExists(u.trustFileName()) {
+		return nil
+	}
+	return hint.Add(fmt.Errorf("the directory %s has the files of an earlier service, and the server does not have that service, so nothing was created", u.dir),
+		"if the network should exist, check the server's address, or restore a backup: see synod backup list. "+
+			"For a new network, choose another name, or move the directory away. Keep it: the earlier network's backups and receipts need its files")
 }
 
 // isOpen asks the node, because the server still reports the wait for a moment after members have opened the service.
@@ -77,7 +88,7 @@ func serviceStatus(ctx context.Context, c *client.Client) (tables.ServiceStatus,
 
 // recogniseNewKey is for a network that has been recovered since the last run. With its new key, the network would
 // count as a new one that differs from its charter. If the trust file of an earlier run accepts the key, the network is
-// still the one that the member has checked. After any failure here, changesSinceEarlierRun decides.
+// still the one that the member has checked. After any failure here, refuseUnsignedKey decides.
 func (u *networkUp) recogniseNewKey(ctx context.Context, existing *networkProperties) {
 	certificate := string(existing.ServiceCertificate)
 	saved, err := u.charters().Load(u.networkAt(u.path))
@@ -116,27 +127,27 @@ func (u *networkUp) failed(err error) error {
 
 // changesSinceEarlierRun returns the digest that accepts what has changed since the founding, or "". It is for a run whose
 // charter does not know of the activation, as on another machine or after a recovery. Only a run that has activated the
-// member writes a trust file. So if that file accepts the service, the member has had a vote on all changes.
-func (u *networkUp) changesSinceEarlierRun(ctx context.Context, c *client.Client, in charter.Input, name, serviceCert string) (string, error) {
+// member writes a trust file. That file has accepted the service, so the member has had a vote on all changes.
+func (u *networkUp) changesSinceEarlierRun(ctx context.Context, c *client.Client, in charter.Input) string {
 	isNoted := u.saved != nil && slices.Contains(u.saved.Activated, in.Members[0].ID)
 	if isNoted || !fileExists(u.trustFileName()) {
-		return "", nil
+		return ""
 	}
 	result, err := activation.Check(ctx, c, in)
-	if err != nil || result.Changes == "" {
-		return "", nil //nolint:nilerr // the check that follows reports it, with advice
+	if err != nil {
+		return "" // the check that follows reports it, with advice
 	}
-	return result.Changes, u.refuseUnsignedKey(ctx, c, name, serviceCert)
+	return result.Changes
 }
 
-// refuseUnsignedKey is for a service whose key no charter proves, such as a recovered one. A hostile server can show any
-// recovered service under this name, and its key would replace the saved one. So the earlier trust file must accept a new key.
+// refuseUnsignedKey keeps the files of an earlier run. A hostile server can show any service under this name, also a
+// new one that fits the charter. So the earlier trust file must accept a new key.
 func (u *networkUp) refuseUnsignedKey(ctx context.Context, c *client.Client, name, serviceCert string) error {
 	saved, err := textfile.Read(serviceCert)
 	if err == nil && sameService(string(saved), string(c.ServiceCertificate())) {
 		return nil
 	}
-	if !fileExists(u.trustFileName()) {
+	if !fileExists(serviceCert) && !fileExists(u.trustFileName()) {
 		return nil
 	}
 	err = u.askTrustFile(ctx, c)

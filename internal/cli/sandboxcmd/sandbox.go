@@ -218,7 +218,7 @@ func printSandbox(p *command.Printer, o *sandbox.Options, info *sandbox.Info) er
 		}
 		fmt.Fprintf(p.Raw(), "synod app deploy DIR%s   # no application is deployed yet\n", as)
 	}
-	fmt.Fprintf(p.Raw(), "synod ledger verify %s\n\n", hint.Quote(info.Ledger))
+	fmt.Fprintf(p.Raw(), "synod ledger verify %s --service-cert %s\n\n", hint.Quote(info.Ledger), hint.Quote(info.ServiceCert))
 	what := "Ctrl-C stops the service; " + info.Dir + " is kept."
 	if o.Dir == "" && o.Workspace == "" {
 		what = "Ctrl-C stops the service and removes all files."

@@ -163,5 +163,10 @@ func (s *founding) writeTrustFile(ctx context.Context, f *founder.Founder) (key 
 	for _, warning := range file.Warnings {
 		command.Warn(s.env, "%s", warning)
 	}
-	return file.Policy.Service[0].Value, command.Save(s.env.Stderr, s.out, text)
+	key = file.Policy.Service[0].Value
+	err = command.RefuseOtherService(s.env, s.out, key)
+	if err != nil {
+		return "", hint.Add(fmt.Errorf("the service is open, but has no trust file yet: %w", err), "run this command again, with another file as --out")
+	}
+	return key, command.Save(s.env.Stderr, s.out, text)
 }

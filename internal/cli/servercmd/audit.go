@@ -24,18 +24,23 @@ func newServerAudit(env *command.Env) *cobra.Command {
 		Long: `Checks the hash chain of a managed service's audit log and shows the newest
 entries. Whoever can write the database can also compute a new chain. So keep
 the last hash elsewhere, and pass it to --kept-hash later: it proves that no
-entry up to it was changed or removed. Exit code 3: the log was changed.`,
-		Example: "  synod server audit --limit 20 --data managed", Args: command.Args(cobra.NoArgs),
+entry up to it was changed or removed. Without a hash, as in the first run, pass
+--consistency-only. Exit code 3: the log was changed.`,
+		Example: "  synod server audit --limit 20 --data managed --consistency-only", Args: command.Args(cobra.NoArgs),
 	}
 	p := command.NewPrinter(env, c)
 	data := addServerData(env, c)
-	limit := c.Flags().Int("limit", 50, "number of entries, up to 1000")
+	limit := command.AddLimit(env, c, 50)
+	command.AddConsistencyOnly(c)
 	target := c.Flags().String("target", "", "only entries of this resource ID and the resources below it")
 	var kept hashFlag
 	c.Flags().Var(&kept, "kept-hash", "hash from an earlier run; verifies the entries up to it")
 	c.RunE = func(cmd *cobra.Command, _ []string) error {
+		if kept == nil && !command.WantsConsistencyOnly(cmd) {
+			return command.Usagef(cmd, "pass the last hash of an earlier run with --kept-hash, or --consistency-only: whoever can write the database can compute a consistent chain")
+		}
 		return withStore(cmd.Context(), *data, func(s *model.Store) error {
-			log, err := readAudit(cmd.Context(), s, model.AuditFilter{Limit: *limit, Target: *target}, kept)
+			log, err := readAudit(cmd.Context(), s, *target, limit(), kept)
 			if errors.Is(err, model.ErrAuditBroken) {
 				return command.Unverified(err)
 			}
@@ -82,15 +87,31 @@ type auditRow struct {
 	Trusted *string `json:"trusted"` // the kept hash, if it covers the entry
 }
 
-// readAudit checks the log, and returns the entries that a filter selects, as the check has read them.
-func readAudit(ctx context.Context, s *model.Store, filter model.AuditFilter, kept hashFlag) (*auditLog, error) {
-	selected, err := s.Audit(ctx, filter)
+// selectAudit returns the numbers of a target's newest entries. The store returns them in pages.
+func selectAudit(ctx context.Context, s *model.Store, target string, limit uint) (map[int64]bool, error) {
+	wanted := map[int64]bool{}
+	filter := model.AuditFilter{Target: target}
+	for {
+		page, err := s.Audit(ctx, filter)
+		if err != nil || len(page) == 0 {
+			return wanted, err
+		}
+		for _, e := range page {
+			wanted[e.Seq] = true
+			// The store ignores a bound below 1, and a changed log can have such numbers.
+			if uint(len(wanted)) == limit || e.Seq <= 1 {
+				return wanted, nil
+			}
+			filter.Before = e.Seq
+		}
+	}
+}
+
+// readAudit checks the log, and returns a target's newest entries, as the check has read them. The limit 0 stands for all.
+func readAudit(ctx context.Context, s *model.Store, target string, limit uint, kept hashFlag) (*auditLog, error) {
+	wanted, err := selectAudit(ctx, s, target, limit)
 	if err != nil {
 		return nil, err
-	}
-	wanted := map[int64]bool{}
-	for _, e := range selected {
-		wanted[e.Seq] = true
 	}
 	log := &auditLog{shown: []auditRow{}}
 	_, err = s.CheckAudit(ctx, func(e model.AuditEntry) {

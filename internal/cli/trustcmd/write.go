@@ -61,6 +61,10 @@ on each later firmware that more than half of the members sign by their votes.`,
 		if err != nil {
 			return err
 		}
+		err = command.RefuseOtherService(env, *out, keysOf(n, file)...)
+		if err != nil {
+			return err
+		}
 		err = command.Save(env.Stderr, *out, text)
 		if err != nil {
 			return err
@@ -92,6 +96,20 @@ on each later firmware that more than half of the members sign by their votes.`,
 		}, "%s", strings.Join(lines, "\n"))
 	}
 	return c
+}
+
+// keysOf returns the keys that the service of a new trust file is known to have had.
+func keysOf(n *command.Conn, file *signing.File) []string {
+	keys := []string{file.Policy.Service[0].Value}
+	base, _ := n.ReadPolicy() // makeFile has read it
+	if base.NamesService() {
+		keys = append(keys, base.Service[0].Value)
+	}
+	service, _ := file.Policy.Consortium.Service() // the file has just been made
+	for _, earlier := range service.Earlier() {
+		keys = append(keys, earlier.Fingerprint())
+	}
+	return keys
 }
 
 func makeFile(cmd *cobra.Command, n *command.Conn, follow bool) (*signing.File, error) {

@@ -13,7 +13,8 @@ import (
 
 // Help describes the flags of AddFlags.
 const Help = `The files alone do not show whether entries are missing at the end. Pass a
-transaction that must exist with --contains.
+transaction that must exist with --contains. If this machine has seen a
+transaction that the files lack, the verdict says so.
 
 --governance also replays governance: verifies every signed request of a member,
 runs it with the constitution in force at that time, and checks that every write
@@ -22,7 +23,7 @@ also says who can read the private data. See docs/govern/audit.md.
 
 ` + CheckpointHelp
 
-// CheckpointHelp describes the flag of AddCheckpoint.
+// CheckpointHelp describes --checkpoint.
 const CheckpointHelp = `--checkpoint saves the progress and the result in a file. The next run, also after
 an interruption, reads only the later ledger files, and fails unless they extend
 that result. Keep the file where the ledger's host cannot change it.`
@@ -47,17 +48,17 @@ type Check struct {
 	unsaved     error // of the checkpoint
 }
 
-// AddCheckpoint adds only --checkpoint to a command.
-func AddCheckpoint(env *command.Env, cmd *cobra.Command) *Check {
+// AddExtentFlags adds --contains and --checkpoint to a command.
+func AddExtentFlags(env *command.Env, cmd *cobra.Command) *Check {
 	c := &Check{env: env, cmd: cmd}
+	cmd.Flags().StringVar(&c.contains, "contains", "", "transaction that the ledger must reach, <view>.<seqno>, for instance that of a receipt")
 	cmd.Flags().StringVar(&c.Checkpoint, "checkpoint", "", "file with the progress of an earlier run, to continue from; it is created or updated")
 	return c
 }
 
-// AddFlags adds --contains, --governance and --checkpoint to a command.
+// AddFlags adds --governance too.
 func AddFlags(env *command.Env, cmd *cobra.Command) *Check {
-	c := AddCheckpoint(env, cmd)
-	cmd.Flags().StringVar(&c.contains, "contains", "", "transaction that the ledger must reach, <view>.<seqno>, for instance that of a receipt")
+	c := AddExtentFlags(env, cmd)
 	cmd.Flags().BoolVar(&c.governed, "governance", false, "also replay the history of governance")
 	return c
 }

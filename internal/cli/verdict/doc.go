@@ -3,5 +3,5 @@
 //
 // The package starts no goroutine.
 //
-// Reading order: check.go, checkpoint.go, print.go, governance.go.
+// Reading order: check.go, checkpoint.go, print.go, seen.go, governance.go.
 package verdict

@@ -17,7 +17,9 @@ type Result struct {
 	Verified bool `json:"verified"`
 	*ledgercheck.Report
 	// Contains is zero if nothing shows that Good is the ledger's end.
-	Contains   synod.TxID         `json:"contains,omitzero"`
+	Contains synod.TxID `json:"contains,omitzero"`
+	// Lacks is the result of the function Lacks.
+	Lacks      synod.TxID         `json:"lacks,omitzero"`
 	Governance *governance.Report `json:"governance,omitempty"`
 }
 
@@ -26,6 +28,7 @@ func (c *Check) Result(err error) Result {
 	result := Result{Verified: err == nil, Report: c.Ledger, Governance: c.history}
 	if err == nil {
 		result.Contains = c.Contains
+		result.Lacks = Lacks(c.env, c.Ledger.Trusted, &c.Ledger.Signed)
 	}
 	return result
 }
@@ -42,8 +45,10 @@ func (c *Check) Print(w io.Writer, hasKey bool, err error) {
 	}
 	printSigned(w, r, hasKey, err)
 	c.PrintRanges(w)
+	lacks := c.Result(err).Lacks
+	PrintLacks(w, lacks)
 	switch {
-	case err != nil:
+	case err != nil, c.Contains.IsZero() && !lacks.IsZero():
 	case c.Contains.IsZero():
 		PrintEnd(w, "to demand a transaction, pass --contains")
 	case c.Contains.SeqNo <= r.After.SeqNo:

@@ -244,7 +244,9 @@ func (a *age) feed(ctx context.Context) error {
 
 // verify runs the command, so that --bin can name an earlier build.
 func (a *age) verify(ctx context.Context) error {
-	cmd := exec.CommandContext(ctx, filepath.Join(a.Bin, "synod"), "ledger", "verify", a.service.Nodes[0].Ledger()) //nolint:gosec // the user's own binaries
+	first := a.service.Nodes[0]
+	certificate := filepath.Join(first.Dir, "service_cert.pem")
+	cmd := exec.CommandContext(ctx, filepath.Join(a.Bin, "synod"), "ledger", "verify", first.Ledger(), "--service-cert", certificate) //nolint:gosec // the user's own binaries
 	began := time.Now()
 	if out, err := cmd.CombinedOutput(); err != nil {
 		return fmt.Errorf("synod ledger verify: %w: %s", err, out)

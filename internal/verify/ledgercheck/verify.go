@@ -106,7 +106,7 @@ func run(ctx context.Context, keys trusted.List, o Options, dirs []string) (*Rep
 		unproven = nil
 	}
 	if err == nil {
-		err = cmp.Or(d.reachesCheckpoint(), unmet, d.sameService(), d.committedIsSigned(), unproven, d.tally.knowsViewOf(o.Contains), d.report.contains(o.Contains))
+		err = cmp.Or(d.reachesCheckpoint(), unmet, d.sameService(), d.committedIsSigned(), unproven, d.tally.knowsViewOf(o.Contains), d.report.Contains(o.Contains))
 	}
 	if o.Save != nil {
 		err = d.saveLast(err)
@@ -191,9 +191,9 @@ func (d *reader) committedIsSigned() error {
 	return nil
 }
 
-// contains checks that the signed part of the ledger has a transaction. Otherwise the error is a
+// Contains checks that the signed part of the ledger has a transaction. Otherwise the error is a
 // *Mismatch.
-func (r *Signed) contains(least synod.TxID) error {
+func (r *Signed) Contains(least synod.TxID) error {
 	if least == (synod.TxID{}) {
 		return nil
 	}

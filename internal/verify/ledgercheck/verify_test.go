@@ -77,7 +77,7 @@ func TestContainsComparesTheView(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if err := r.contains(id); (err == nil) != want {
+			if err := r.Contains(id); (err == nil) != want {
 				t.Errorf("%s, %s: got %v, want accepted: %v", run, id, err, want)
 			}
 		}

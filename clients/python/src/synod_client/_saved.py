@@ -104,7 +104,9 @@ def _entry_digest(value: object, metadata: object) -> bytes:
     key = _parse.from_base64(entry["secretKey"])
     if metadata is not None and _key_of(metadata) != key:
         raise ValueError("its writer, time or tags were changed")
-    return sha256(b"".join(hmac.digest(key, _parse.field(entry, name, str).encode(), "sha256") for name in ("collectionId", "contents"))).digest()
+    return sha256(
+        b"".join(hmac.digest(key, _parse.field(entry, name, str).encode(), "sha256") for name in ("collectionId", "contents"))
+    ).digest()
 
 
 def _key_of(value: object) -> bytes:
