@@ -154,6 +154,7 @@ func (s *Server) restoreFrom(c *call, g model.Group, in api.RestoreRequest, from
 	if err != nil {
 		return err
 	}
+	from.Undeletes = !input.InPlace && o.record != nil && !o.isOther(n.ID)
 	n.Desired.RestoreFrom = &from
 	if o.isOther(n.ID) { // first, so that no copy lacks its entry
 		if err := s.Store.AppendAudit(model.WithoutAudit(ctx), o.auditEntry(c, "accepted")); err != nil {

@@ -194,6 +194,8 @@ type RestoreSource struct {
 	// Services are the keys of the services that the caller may restore, as ServiceKey returns them.
 	// The backup's ledger must belong to one of them. Without any, it may belong to every service.
 	Services []string `json:"services,omitempty"`
+	// Undeletes: the backup is of the deleted network with this ID. So the restored one is no copy, but its successor.
+	Undeletes bool `json:"undeletes,omitempty"`
 }
 
 // Values of Status.ProvisioningState, as ARM shows them.

@@ -121,6 +121,9 @@ func (w *worker) recordPreviousIdentity(now time.Time) {
 	if n := len(s.PreviousIdentities); n > 0 {
 		from = s.PreviousIdentities[n-1].Until
 	}
+	if from.IsZero() && w.undeletes() {
+		from = w.net.CreatedAt // without a time, the service would not count as the network's own
+	}
 	s.PreviousIdentities = append(s.PreviousIdentities, model.Identity{Certificate: s.ServiceCertificate, From: from, Until: now.UTC()})
 }
 

@@ -20,6 +20,12 @@ func (w *worker) restoring() bool {
 	return w.op != nil && w.op.Kind == model.KindRestore && w.net.Status.RestoredBy != w.op.ID
 }
 
+// undeletes reports whether the network continues the deleted one with its ID.
+func (w *worker) undeletes() bool {
+	from := w.net.Desired.RestoreFrom
+	return from != nil && from.Undeletes
+}
+
 // fetchBackup copies and verifies the backup of the running restore.
 func (w *worker) fetchBackup(ctx context.Context) error {
 	from := w.net.Desired.RestoreFrom
@@ -128,7 +134,7 @@ func (w *worker) adoptBackup(ctx context.Context) error {
 		return err
 	}
 	status := &w.net.Status
-	if key := model.ServiceKey(s.Service); !slices.Contains(slices.Concat(status.OwnServices(), status.Inherited), key) {
+	if key := model.ServiceKey(s.Service); !w.undeletes() && !slices.Contains(slices.Concat(status.OwnServices(), status.Inherited), key) {
 		status.Inherited = append(status.Inherited, key)
 	}
 	if status.ServiceCertificate != "" && !identity.SameKey(status.ServiceCertificate, s.Service) {
