@@ -1,5 +1,5 @@
 // From the wizard to a verified entry of a ledger: with lost responses, hostile text, a changed receipt, and a
-// key without a role. notary.mjs adds files.
+// key without a role. notary.mjs adds files, and erasure.mjs retention, a deletion and a restore.
 //
 // usage: node entries.mjs SIGN-IN-ADDRESS DIR
 import assert from 'node:assert/strict'
@@ -10,6 +10,7 @@ import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { hands, look } from './apps.mjs'
 import { kept, launch, open, picture, pinned, shots } from './browser.mjs'
+import { erase, undelete } from './erasure.mjs'
 import { notarize, verifyOffline } from './notary.mjs'
 import { chosenFiles, ledgerPage } from './verdicts.mjs'
 
@@ -139,22 +140,23 @@ async function filter() {
   return writer
 }
 
-// deletion: the wizard has turned on the continuous backup. Then the store's list says that it is damaged.
-async function deletion() {
+// skippedBackup: the ledger is too young to have a backup, so a deletion without the final one would lose it.
+async function skippedBackup() {
   const warning = dialog.getByText('This ledger has no backup')
+  const skip = dialog.getByLabel('Make no final backup')
   await go('Settings')
   await button('Delete network').click()
-  await dialog.getByText('Last backup').waitFor()
+  await skip.waitFor()
   assert.equal(await warning.count(), 0)
+  await skip.check()
+  await warning.waitFor()
+  assert.match(await dialog.textContent(), /DELETE \S+\?skipFinalBackup=true&/)
+  await kept(me, 'ledger-delete-unsaved')
   await button('Cancel').click()
   await dialog.waitFor({ state: 'detached' })
-  const damaged = { share: 'audit', at: new Date().toISOString(), continual: true, damage: 'a file is missing' }
-  await page.route('**/networks/audit/backups', route => route.fulfill({ json: { backups: [damaged] } }))
   await button('Delete network').click()
-  await warning.waitFor()
-  await kept(me, 'ledger-delete')
+  assert.equal(await skip.isChecked(), false)
   await button('Cancel').click()
-  await page.unrouteAll()
   await go('Entries')
 }
 
@@ -262,11 +264,14 @@ try {
   await list(appendByCurl)
   const writer = await filter()
   const notarized = await notarize(me, { dir, save, writer })
-  await deletion()
+  await skippedBackup()
   await users()
   await stranger()
   await renew()
   await ledgerPage(me, new URL(address).origin, 'audit')
+  await page.goto(new URL('/portal/networks/audit/entries', address).href)
+  await erase(me, notarized.file)
+  await undelete(me)
   assert.deepEqual(me.faults(), [])
   await offline(receipt, certificate, notarized)
 } catch (e) {

@@ -68,6 +68,7 @@ export const scenes = [
   dialog('schedule', `${bank}/backups`, 'Change the schedule'),
   dialog('restore', `${bank}/backups`, 'Restore'),
   dialog('rehearse', `${bank}/backups`, 'Rehearse'),
+  dialog('delete-backup', `${bank}/backups`, 'Delete'),
   dialog('pause', `${bank}/settings`, /^Pause/),
   dialog('delete', `${bank}/settings`, /^Delete/),
   dialog('silence', 'alerts', 'Silence notifications'),

@@ -50,7 +50,7 @@ async function found() {
 async function toDos() {
   await me.sees(trap)
   assert.equal(await page.getByText('The key of alice has no copy').count(), 0)
-  await page.getByText(/No recent backup|There is no backup/).first().waitFor({ state: 'detached' })
+  assert.equal(await page.getByText('There is no backup').count(), 0, 'the wizard has set a schedule')
   // The status of a network without a schedule has neither a backup nor a condition about it.
   await page.route(/\/v1\/networks\/bank$/, async route => {
     const json = await (await route.fetch()).json()

@@ -10,6 +10,7 @@ const bank = { group: 'my group', name: 'bank' }
 const url = 'https://127.0.0.1:8000'
 const id = 'ab'.repeat(32)
 const share = 'bank-20260501-120000'
+const target = 'store:default'
 
 export const samples: { [K in keyof Shown]: Parameters<Shown[K]>[] } = {
   createNetwork: [[bank]],
@@ -22,22 +23,32 @@ export const samples: { [K in keyof Shown]: Parameters<Shown[K]>[] } = {
     [bank, true],
     [bank, false],
   ],
-  deleteNetwork: [[bank]],
+  deleteNetwork: [
+    [bank, false],
+    [bank, true],
+  ],
   recoverNetwork: [[bank]],
   replaceNode: [[bank, 2]],
   invite: [[bank, 'Contoso Ltd', 'member']],
   createBackup: [[bank]],
   restoreBackup: [
-    [bank, share, false],
-    [bank, share, true],
+    [bank, { share }, false],
+    [bank, { share, target }, true],
   ],
-  testBackup: [[bank, share]],
+  testBackup: [
+    [bank, { share }],
+    [bank, { share, target }],
+  ],
+  deleteBackup: [
+    [bank, { share }],
+    [bank, { share, target }],
+  ],
   startUpgrade: [[bank, '1.1']],
   showOperation: [['6f9619ff']],
   cancelOperation: [['6f9619ff']],
   followLogs: [[bank], [bank, 'app']],
   scheduleBackups: [
-    [bank, { every: '24h', keep: 7, continuous: true }],
+    [bank, { every: '24h', keep: 7, continuous: true, target }],
     [bank, { every: '', keep: 0, continuous: false }],
   ],
   networkMetrics: [[bank, '24h']],

@@ -43,7 +43,8 @@ export const setRunning = (n: Ref, state: 'Active' | 'Paused') =>
   command(`synod network update ${network(n)} --running-state ${quote(state)}`)
 export const setDeleteProtection = (n: Ref, on: boolean) =>
   command(`synod network update ${network(n)} --delete-protection=${quote(on)}`)
-export const deleteNetwork = (n: Ref) => command(`synod network delete ${network(n)} --yes`)
+export const deleteNetwork = (n: Ref, skipBackup: boolean) =>
+  command(`synod network delete ${network(n)}${skipBackup ? ' --skip-final-backup' : ''} --yes`)
 export const recoverNetwork = (n: Ref) => command(`synod network recover ${network(n)} --yes`)
 export const replaceNode = (n: Ref, ordinal: number, force = false) =>
   command(`synod network nodes replace ${quote(n.name)} ${quote(ordinal)} ${group(n)}${force ? ' --force' : ''}`)
@@ -51,14 +52,25 @@ export const invite = (n: Ref, organisation: string, role: string) =>
   command(`synod network invite ${quote(n.name)} ${quote(organisation)} --role ${quote(role)} ${group(n)}`)
 export const join = (link: string) => command(`synod network join ${quote(link)} --as member0 --server-ca ca.pem`)
 export const createBackup = (n: Ref) => command(`synod backup create ${network(n)}`)
-export const scheduleBackups = (n: Ref, p: { every: string; keep: number; continuous: boolean }) =>
+export const scheduleBackups = (n: Ref, p: { every: string; keep: number; continuous: boolean; target?: string }) =>
   command(
-    `synod backup schedule ${network(n)} --every ${quote(p.every || '0')} --keep ${quote(p.keep)} --continuous=${quote(p.continuous)}`,
+    `synod backup schedule ${network(n)} --every ${quote(p.every || '0')} --keep ${quote(p.keep)} --continuous=${quote(p.continuous)}${p.target ? ` --to ${storeOf(p) ? quote(p.target) : 'ADDRESS'}` : ''}`,
   )
-export const restoreBackup = (n: Ref, share: string, inPlace: boolean) =>
-  command(`synod backup restore ${quote(n.name)} ${quote(share)} ${group(n)}${inPlace ? ' --in-place' : ''}`)
-export const testBackup = (n: Ref, share: string) =>
-  command(`synod backup test ${quote(n.name)} ${quote(share)} ${group(n)}`)
+export interface Stored {
+  share: string
+  target?: string
+}
+// storeOf names a store of the server's configuration. Only the server knows the address of any other.
+export const storeOf = (b: Pick<Stored, 'target'>) => (b.target?.startsWith('store:') ? b.target : undefined)
+const from = (b: Stored) => (storeOf(b) ? ` --from ${quote(b.target!)}` : '')
+export const restoreBackup = (n: Ref, b: Stored, inPlace: boolean) =>
+  command(
+    `synod backup restore ${quote(n.name)} ${quote(b.share)} ${group(n)}${from(b)}${inPlace ? ' --in-place' : ''}`,
+  )
+export const testBackup = (n: Ref, b: Stored) =>
+  command(`synod backup test ${quote(n.name)} ${quote(b.share)} ${group(n)}${from(b)}`)
+export const deleteBackup = (n: Ref, b: Stored) =>
+  command(`synod backup delete ${quote(storeOf(b) ?? n.name)} ${quote(b.share)} --yes`)
 export const startUpgrade = (n: Ref, release: string) =>
   command(`synod upgrade start ${quote(n.name)} ${quote(release)} ${group(n)}`)
 export const showOperation = (id: string) => command(`synod operation show ${quote(id)}`)

@@ -20,6 +20,12 @@ export interface NetworkRef {
 const at = (n: NetworkRef) =>
   `/subscriptions/${encodeURIComponent(n.subscription)}/resourceGroups/${encodeURIComponent(n.group)}/providers/Microsoft.ConfidentialLedger/managedCCFs/${encodeURIComponent(n.name)}`
 
+// networkOf returns the network that a backup comes from. It need not exist any more.
+export function networkOf(b: { network?: string }): NetworkRef {
+  const [, , subscription = '', , group = '', , , , name = ''] = (b.network ?? '').split('/')
+  return { subscription, group, name }
+}
+
 export type AfterReboot = 'Keepers' | 'SealedResume' | 'People'
 
 export type Curve = 'secp384r1' | 'secp256r1'
@@ -60,12 +66,7 @@ export function createNetwork(n: NewNetwork): Intent {
   if (n.zones.length) properties.zones = n.zones
   if (n.constitution) properties.constitution = n.constitution
   if (n.deleteProtection) properties.deleteProtection = true
-  if (n.backupTarget || n.backupEvery) {
-    properties.backupPolicy = {
-      ...(n.backupTarget ? { target: n.backupTarget } : {}),
-      ...(n.backupEvery ? { every: n.backupEvery } : {}),
-    }
-  }
+  properties.backupPolicy = { every: n.backupEvery, ...(n.backupTarget ? { target: n.backupTarget } : {}) }
   return {
     title: 'Create network',
     cli: commands.createNetwork(n),
@@ -105,8 +106,13 @@ export function setDeleteProtection(n: NetworkRef, deleteProtection: boolean): I
   }
 }
 
-export function remove(n: NetworkRef): Intent {
-  return { title: 'Delete network', cli: commands.deleteNetwork(n), method: 'DELETE', path: at(n) }
+export function remove(n: NetworkRef, skipBackup: boolean): Intent {
+  return {
+    title: 'Delete network',
+    cli: commands.deleteNetwork(n, skipBackup),
+    method: 'DELETE',
+    path: `${at(n)}${skipBackup ? '?skipFinalBackup=true' : ''}`,
+  }
 }
 
 export function replaceNode(n: NetworkRef, ordinal: number, force = false): Intent {
@@ -131,6 +137,7 @@ export interface Schedule {
   every: string
   keep: number
   continuous: boolean
+  target?: string // without it, the store stays
 }
 
 export function schedule(n: NetworkRef, backupPolicy: Schedule): Intent {
@@ -143,23 +150,40 @@ export function schedule(n: NetworkRef, backupPolicy: Schedule): Intent {
   }
 }
 
-export function restore(n: NetworkRef, share: string, inPlace: boolean): Intent {
+// restore accepts only the warning that the page has shown. If one has come up since, the server refuses.
+export function restore(n: NetworkRef, b: commands.Stored & { restoreWarning?: string }, inPlace: boolean): Intent {
   return {
     title: inPlace ? 'Restore in place' : 'Restore to a new network',
-    cli: commands.restoreBackup(n, share, inPlace),
+    cli: commands.restoreBackup(n, b, inPlace),
     method: 'POST',
     path: `${at(n)}/restore`,
-    body: { fileShareName: share, ...(inPlace ? { inPlace: true } : {}) },
+    body: {
+      fileShareName: b.share,
+      uri: commands.storeOf(b),
+      ...(inPlace ? { inPlace: true } : {}),
+      ...(b.restoreWarning ? { acceptErased: true } : {}),
+    },
   }
 }
 
-export function rehearse(n: NetworkRef, share: string): Intent {
+export function rehearse(n: NetworkRef, b: commands.Stored): Intent {
   return {
     title: 'Rehearse a restore',
-    cli: commands.testBackup(n, share),
+    cli: commands.testBackup(n, b),
     method: 'POST',
     path: `${at(n)}/rehearse`,
-    body: { fileShareName: share },
+    body: { fileShareName: b.share, uri: commands.storeOf(b) },
+  }
+}
+
+export function removeBackup(n: NetworkRef, b: commands.Stored): Intent {
+  const uri = commands.storeOf(b)
+  const query = new URLSearchParams({ network: n.name, ...(uri ? { uri } : {}) })
+  return {
+    title: 'Delete backup',
+    cli: commands.deleteBackup(n, b),
+    method: 'DELETE',
+    path: `/subscriptions/${encodeURIComponent(n.subscription)}/providers/Microsoft.ConfidentialLedger/backups/${encodeURIComponent(b.share)}?${query}`,
   }
 }
 

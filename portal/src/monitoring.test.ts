@@ -1,7 +1,8 @@
 import { expect, test } from 'vitest'
 import { Problem } from './api/http'
 import type { Backup, Incident, MetricRange, Network } from './api/portal'
-import { lossOf, stateOf } from './screens/operate/backups'
+import { stateOf } from './screens/operate/backup_table'
+import { lossOf } from './screens/operate/backups'
 import { timelineOf, writes } from './screens/monitor/incidents'
 import { type LogLine, matches, merge } from './screens/monitor/logs'
 import { fetchAll } from './screens/verify/whole_ledger'
@@ -45,12 +46,12 @@ test('the data at risk is what the last backup lacks', () => {
   const now = Date.parse(at(0))
   expect(lossOf(n(10), now).text).toBe('everything')
   expect(lossOf(n(10, { at: at(0), seqno: 10 }), now).text).toBe('nothing')
-  expect(lossOf(n(1510, { at: at(0), seqno: 10 }), now).text).toBe('1,500 entries')
+  expect(lossOf(n(1510, { at: at(0), seqno: 10 }), now).text).toBe('1,500 transactions')
   expect(lossOf(n(10, { at: at(0), seqno: 10, noRecoveryShares: true }), now).text).toBe('everything')
   const stopped = n(0, { at: at(0), seqno: 10 })
   expect(lossOf(stopped, now).text).toBe('not known')
   stopped.status.committedSeqno = 12
-  expect(lossOf(stopped, now).text).toBe('2 entries')
+  expect(lossOf(stopped, now).text).toBe('2 transactions')
   stopped.status.conditions = [{ type: 'BackupRecent', status: 'Unknown', since: at(0) }]
   expect(lossOf(stopped, now).text).toBe('not known')
 })

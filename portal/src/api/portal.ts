@@ -48,7 +48,14 @@ export const measurements = (n: string, q: { from?: number; to?: number; points?
     `${v1}/networks/${name(n)}/metrics?${new URLSearchParams(Object.entries(q).map(([k, v]) => [k, String(v)]))}`,
   )
 
-export const backups = async (n: string) => (await get<schema.BackupList>(`${v1}/networks/${name(n)}/backups`)).backups
+export const backups = (n: string) => get<schema.BackupList>(`${v1}/networks/${name(n)}/backups`)
+
+// orphanedBackups returns the backups of deleted networks. With a name, it also looks in that network's own store.
+export async function orphanedBackups(network = ''): Promise<Backup[]> {
+  const path = `/subscriptions/${SUBSCRIPTION}/providers/Microsoft.ConfidentialLedger/backups`
+  const { body } = await arm<{ value: Backup[] }>('GET', network ? `${path}?network=${name(network)}` : path)
+  return body.value.filter(b => b.networkDeleted)
+}
 
 export type Audit = schema.AuditEntry
 export const activity = async (before: number, target: string) =>

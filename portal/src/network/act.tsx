@@ -22,7 +22,7 @@ export function How({ intent }: { intent: Intent }) {
 export const Request = ({ intent }: { intent: Intent }) => (
   <Copyable
     label="API request"
-    text={`${intent.method} ${intent.path}?api-version=${api.API_VERSION}${intent.body ? `\n${JSON.stringify(intent.body, null, 2)}` : ''}`}
+    text={`${intent.method} ${intent.path}${intent.path.includes('?') ? '&' : '?'}api-version=${api.API_VERSION}${intent.body ? `\n${JSON.stringify(intent.body, null, 2)}` : ''}`}
   />
 )
 

@@ -88,6 +88,7 @@ const words: Record<string, (c: Condition) => [text: string, to: string, action:
       ? ['An unapproved node knows the keys of the service', 'settings', 'Pause and resume']
       : ['Unapproved node in the network', 'nodes', 'Nodes'],
   BackupRecent: () => ['No recent backup', 'backups', 'Back up'],
+  BackupOffServer: () => ['No backup elsewhere', 'backups?schedule', 'Choose a store'],
   LedgerWhole: c =>
     c.reason === 'Damaged'
       ? ['The ledger is damaged', 'logs', 'Logs']

@@ -15,6 +15,7 @@ import { Loading, Name, ProblemView, Title } from '../ui/ui'
 import { Overview } from './overview/overview'
 import { useTrust } from '../network/trust'
 import { IdentityChanged } from '../trust/identity_changed'
+import { Recognition } from '../trust/recognition'
 import { Upkeep } from '../trust/upkeep'
 
 const TrustPage = lazyPage(() => import('./trust/trust'), 'TrustPage')
@@ -36,6 +37,7 @@ const Incidents = lazyPage(() => import('./monitor/incidents'), 'Incidents')
 const IncidentPage = lazyPage(() => import('./monitor/incidents'), 'IncidentPage')
 const Logs = lazyPage(() => import('./monitor/logs'), 'Logs')
 const Backups = lazyPage(() => import('./operate/backups'), 'Backups')
+const Deleted = lazyPage(() => import('./operate/deleted'), 'Deleted')
 const Upgrades = lazyPage(() => import('./operate/upgrades'), 'Upgrades')
 const Recovery = lazyPage(() => import('./recovery/recovery'), 'Recovery')
 const NetworkSettings = lazyPage(() => import('./operate/network_settings'), 'NetworkSettings')
@@ -66,14 +68,9 @@ export function NetworkPages({ name }: { name: string }) {
   if (!q.data) {
     const gone = q.error instanceof Problem && q.error.status === 404
     return gone ? (
-      <>
-        <Title crumb={<Link href="/networks">Networks</Link>}>
-          <Name>{name}</Name>
-        </Title>
-        <p>
-          No network has this name. If it was deleted, <Link href="/activity">Activity</Link> shows by whom.
-        </p>
-      </>
+      <Suspense fallback={<Loading what={`network ${name}`} />}>
+        <Deleted name={name} />
+      </Suspense>
     ) : (
       <>
         <Title>
@@ -93,6 +90,7 @@ export function NetworkPages({ name }: { name: string }) {
       {q.error ? <ProblemView error={q.error} retry={() => void q.refetch()} /> : null}
       <Activation key={n.name} {...p} />
       <NewKey {...p} />
+      <Recognition key={`known ${n.name}`} {...p} />
       {changed && <IdentityChanged key={trust.current} {...p} />}
       <Upkeep {...p} />
       {/* The work above goes on when a page fails. */}

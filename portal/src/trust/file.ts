@@ -10,7 +10,7 @@ import { Refused, run, type Followed, type NewFile } from './tasks'
 
 // In milliseconds.
 export const CHECK_EVERY = 60_000
-const FIRST_CONTACT = 600_000
+export const FIRST_CONTACT = 600_000
 
 // withPin gives a task the stored pin, and keeps other tabs from working on its trust file meanwhile.
 const withPin = <T>(network: string, task: (pin: db.Pin) => Promise<T>) =>

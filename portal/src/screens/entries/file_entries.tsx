@@ -33,13 +33,16 @@ export function EarlierEntries({ digest, ...source }: Source & { digest: FileDig
       {hasNone && !horizon && <Notice tone="info">The node lists no entry with this digest.</Notice>}
       {horizon && (
         <Notice tone="info">
-          {hasNone ? (
-            <b>This file may have had an entry that is deleted.</b>
-          ) : (
-            'This file may have had earlier entries.'
-          )}{' '}
-          Retention has deleted the entries up to transaction {plain(horizon)}. If you have saved a receipt,{' '}
-          <Link href="/verify">verify the file with it</Link>.
+          <p>
+            {' '}
+            {hasNone ? (
+              <b>This file may have had an entry that is deleted.</b>
+            ) : (
+              'This file may have had earlier entries.'
+            )}{' '}
+            Retention has deleted the entries up to transaction {plain(horizon)}. If you have saved a receipt,{' '}
+            <Link href="/verify">verify the file with it</Link>.
+          </p>
         </Notice>
       )}
       {entries.map(entry => (

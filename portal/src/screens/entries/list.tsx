@@ -132,8 +132,11 @@ export function List({ ledger, user, appended, ...page }: Props) {
       <ReadState q={q} />
       {horizon && (
         <Notice tone="info">
-          Retention has deleted the entries up to transaction {plain(horizon)}. Their saved receipts still{' '}
-          <Link href="/verify">verify</Link>.
+          <p>
+            {' '}
+            Retention has deleted the entries up to transaction {plain(horizon)}. Their saved receipts still{' '}
+            <Link href="/verify">verify</Link>.
+          </p>
         </Notice>
       )}
       {q.data && (

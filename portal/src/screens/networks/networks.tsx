@@ -1,9 +1,10 @@
 import { useQuery } from '@tanstack/react-query'
-import { useMemo } from 'react'
+import { Suspense, useMemo } from 'react'
 import { Link, useLocation, useSearch } from 'wouter'
 import { Problem } from '../../api/http'
 import * as api from '../../api/portal'
 import * as commands from '../../commands'
+import { lazyPage } from '../../app/lazy'
 import { addressOf } from '../../app/places'
 import {
   Button,
@@ -30,6 +31,8 @@ import {
   stateOf,
   taskKey,
 } from '../../network/state'
+
+const DeletedNetworks = lazyPage(() => import('./deleted_networks'), 'DeletedNetworks')
 
 const order = ['failed', 'attention', 'unknown', 'working', 'stopped', 'healthy']
 
@@ -66,7 +69,7 @@ export function Networks() {
   const shown = ranked.filter(r => r.words.includes(filter.toLowerCase())).map(r => r.n)
   const waits = shown
     .flatMap(n => [...attention(n), ...openVotes(n)].map(a => ({ n, a })))
-    .filter(({ a }) => a.kind !== 'HistoryErased') // it never ends
+    .filter(({ a }) => !['HistoryErased', 'BackupOffServer'].includes(a.kind ?? '')) // they last, so only the overview has them
   const tasks = waits.map(w => w.a)
   const hasNoRole = q.error instanceof Problem && q.error.status === 403
   const refusal = q.data?.refused.write
@@ -174,6 +177,7 @@ export function Networks() {
           </section>
         </>
       )}
+      <Suspense>{q.data && <DeletedNetworks present={all.map(n => n.name)} />}</Suspense>
     </>
   )
 }

@@ -9,7 +9,7 @@ import { fresh } from './draft'
 
 type Row = [string, string | undefined]
 
-const backups: Record<string, string> = { '24h': 'at creation, then every day', '1h': 'at creation, then every hour' }
+const backups: Record<string, string> = { '24h': 'every day', '1h': 'every hour' }
 
 // optionsOf returns the choices that the form folds under "More options".
 const optionsOf = (n: NewNetwork): Row[] => [

@@ -1,14 +1,11 @@
 import { useQuery } from '@tanstack/react-query'
 import { useState } from 'react'
-import { useLocation } from 'wouter'
+import { useSearch } from 'wouter'
 import * as api from '../../api/portal'
-import { ticketFor } from '../../api/http'
-import { backup, rehearse, restore, schedule } from '../../intents'
+import { backup, schedule } from '../../intents'
 import {
   Button,
   Check,
-  Choices,
-  DateTime,
   Dialog,
   EmptyState,
   Facts,
@@ -19,17 +16,18 @@ import {
   ProblemView,
   Stat,
   Stats,
-  Table,
   Title,
   ago,
   count,
   duration,
-  number,
   timeOf,
   useNow,
 } from '../../ui/ui'
 import { Act, How, run } from '../../network/act'
 import { Crumb, type PageProps } from '../../network/page'
+import { Erasure } from './backup_deletion'
+import { BackupActions, BackupTable, isVerified } from './backup_table'
+import { RestoreDialog } from './restore'
 
 const periods: Record<number, string> = { 3600: 'hour', 86400: 'day' }
 const everyOf = (s: number) => (s ? `every ${periods[s] ?? duration(s)}` : 'never')
@@ -37,14 +35,10 @@ const key = (n: api.Network, what: string) => ['network', n.name.toLowerCase(), 
 
 const recentOf = (n: api.Network) => n.status.conditions?.find(c => c.type === 'BackupRecent')
 
-// stateOf says what the checks of a backup have found.
-export function stateOf(b: api.Backup): ['failed' | 'healthy' | 'unknown', string] {
-  if (b.damage) return ['failed', 'Damaged']
-  if (b.noRecoveryShares) return ['failed', 'No recovery shares']
-  return isVerified(b) ? ['healthy', `Up to ${b.view}.${b.seqno}`] : ['unknown', 'Not known']
+function storeWords(n: api.Network): string {
+  if (n.status.conditions?.some(c => c.type === 'BackupOffServer')) return 'the server’s own disk, and lost with it'
+  return n.backupTarget ? 'set for this network' : 'default store of the managed service'
 }
-
-const isVerified = (b: api.Backup) => !!b.view && !!b.verifiedAt && !b.verifiedAt.startsWith('0001')
 
 // lossOf says what is gone if all nodes are lost now.
 export function lossOf(n: api.Network, now: number): { text: string; note: string; tone?: 'failed' } {
@@ -55,11 +49,12 @@ export function lossOf(n: api.Network, now: number): { text: string; note: strin
   const recent = recentOf(n)
   if (recent?.status === 'Unknown') return { text: 'not known', note: recent.message ?? '' }
   const tip = Math.max(n.status.committedSeqno ?? 0, ...(n.status.nodes ?? []).map(s => s.seqno ?? 0))
-  if (!tip) return { text: 'not known', note: 'No node has reported its last entry.' }
+  if (!tip) return { text: 'not known', note: 'No node has reported its last transaction.' }
   const behind = Math.max(0, tip - (n.status.lastBackup?.seqno ?? 0))
+  const copied = `The last copy was made ${ago(last.getTime() - now)}.`
   return behind
-    ? { text: count(behind, 'entry', 'entries'), note: `written since the last copy, ${ago(last.getTime() - now)}` }
-    : { text: 'nothing', note: `The last copy has all entries. It was made ${ago(last.getTime() - now)}.` }
+    ? { text: count(behind, 'transaction'), note: `The service’s own, such as signatures, count too. ${copied}` }
+    : { text: 'nothing', note: `${copied} It has all transactions.` }
 }
 
 export function Backups({ n }: PageProps) {
@@ -70,21 +65,14 @@ export function Backups({ n }: PageProps) {
     queryFn: () => api.backups(n.name),
   })
   const [restoring, setRestoring] = useState<api.Backup>()
-  const [planning, setPlanning] = useState(false)
-  const all = list.data ?? []
+  const [planning, setPlanning] = useState(new URLSearchParams(useSearch()).has('schedule') && !n.refused?.operate)
+  const [unsaved, setUnsaved] = useState<unknown>()
+  const all = list.data?.backups ?? []
   const rehearsal = (ops.data ?? []).find(o => o.kind === 'rehearse')
   const busy = n.operation ? 'An operation is running.' : undefined
   const waits = ['WaitForMembers', 'Wait: Keepers'].includes(n.operation?.steps?.at(-1)?.name ?? '')
   const last = n.status.lastBackup
   const loss = lossOf(n, now)
-  const [unsaved, setUnsaved] = useState<unknown>()
-  const save = async (b: api.Backup) => {
-    setUnsaved(undefined)
-    const a = document.createElement('a')
-    a.href = await ticketFor(`/portal/v1/networks/${encodeURIComponent(n.name)}/backups/${encodeURIComponent(b.share)}`)
-    a.download = `${b.share}.tar`
-    a.click()
-  }
   return (
     <>
       <Title
@@ -105,6 +93,7 @@ export function Backups({ n }: PageProps) {
       >
         Backups
       </Title>
+      <Erasure n={n} backups={all} />
       <Stats label="Backups now">
         <Stat label="Without the nodes, you would lose" value={loss.text} tone={loss.tone} note={loss.note} />
         <Stat
@@ -152,7 +141,7 @@ export function Backups({ n }: PageProps) {
                 : 'only by hand',
             ],
             ['Continuous copy', n.backupContinuous ? 'on: each write is copied within a minute' : 'off'],
-            ['Store', n.backupTarget ? 'set for this network' : 'default store of the managed service'],
+            ['Store', storeWords(n)],
           ]}
         />
         {!n.backupEverySeconds && !n.backupContinuous && (
@@ -162,120 +151,35 @@ export function Backups({ n }: PageProps) {
       <Panel flush title="Backups">
         {list.error && <ProblemView error={list.error} retry={() => void list.refetch()} />}
         {unsaved !== undefined && <ProblemView error={unsaved} />}
-        {all
-          .filter(b => b.damage)
-          .map(b => (
-            <Notice key={b.share} tone="attention">
-              {b.share} is damaged: {b.damage}
-            </Notice>
-          ))}
         {list.isLoading ? (
           <Loading what="the backups" />
         ) : (
           list.data && (
-            <Table
-              label="Backups"
-              rows={all}
-              id={b => b.share}
+            <BackupTable
+              backups={all}
               empty={
                 <EmptyState icon="backups" title="No backups" cli={backup(n).cli}>
                   The only copies of the ledger are on the disks of the nodes.
                 </EmptyState>
               }
-              columns={[
-                { kind: 'name', name: 'Name', value: b => b.share, width: 230 },
-                { kind: 'time', name: 'Created', value: b => b.at, bare: true },
-                { kind: 'number', name: 'Size', value: b => b.sizeBytes, unit: 'bytes' },
-                { kind: 'status', name: 'Verified', value: stateOf, extra: true },
-                { kind: 'number', name: 'Up to entry', value: b => b.seqno, extra: true },
-                {
-                  kind: 'actions',
-                  name: 'Actions',
-                  width: 320,
-                  cell: b => (
-                    <span className="row end">
-                      <Button why={n.refused?.grant} onPress={() => setRestoring(b)}>
-                        Restore
-                      </Button>
-                      <Act
-                        intent={rehearse(n, b.share)}
-                        why={waits ? undefined : busy}
-                        confirm={
-                          <p>
-                            Restores the backup to a temporary network, checks that it serves, and deletes it. The
-                            running network does not change.
-                          </p>
-                        }
-                      >
-                        Rehearse
-                      </Act>
-                      <Button why={n.refused?.govern} onPress={() => void save(b).catch(setUnsaved)}>
-                        Download
-                      </Button>
-                    </span>
-                  ),
-                },
-              ]}
+              actionsWidth={390}
+              actions={b => (
+                <BackupActions
+                  n={n}
+                  b={b}
+                  all={all}
+                  busy={waits ? undefined : busy}
+                  onRestore={setRestoring}
+                  onUnsaved={setUnsaved}
+                />
+              )}
             />
           )
         )}
       </Panel>
-      {restoring && <Restore n={n} b={restoring} busy={busy} onClose={() => setRestoring(undefined)} />}
+      {restoring && <RestoreDialog n={n} b={restoring} busy={busy} onClose={() => setRestoring(undefined)} />}
       {planning && <Plan n={n} onClose={() => setPlanning(false)} />}
     </>
-  )
-}
-
-function Restore({ n, b, busy, onClose }: { n: api.Network; b: api.Backup; busy?: string; onClose: () => void }) {
-  const [where, setWhere] = useState<'new' | 'place'>('new')
-  const [name, setName] = useState(`${n.name}-restored`)
-  const [typed, setTyped] = useState('')
-  const [error, setError] = useState<unknown>()
-  const [, go] = useLocation()
-  const place = where === 'place'
-  const intent = restore(place ? n : { ...n, name }, b.share, place)
-  return (
-    <Dialog title={`Restore ${b.share}`} open onClose={onClose}>
-      <p>
-        It was made <DateTime at={b.at} />
-        {b.seqno ? `, and ends with entry ${number(b.seqno)}` : ''}.
-      </p>
-      <Choices
-        label="Where"
-        value={where}
-        onChange={setWhere}
-        options={[
-          { value: 'new', name: 'New network', text: `${n.name} keeps running` },
-          { value: 'place', name: 'In place', text: `replaces ${n.name}` },
-        ]}
-      />
-      {place ? (
-        <Notice tone="failed">All transactions after the backup are lost.</Notice>
-      ) : (
-        <Field label="Name of the new network" value={name} onChange={setName} />
-      )}
-      <p className="prose">
-        Members then approve the recovery, unless the nodes can resume by themselves.{' '}
-        {place
-          ? 'Each client has to accept a loss of transactions once.'
-          : 'The new network has a trust file of its own.'}
-      </p>
-      {place && <Field label={`Type ${n.name} to confirm`} value={typed} onChange={setTyped} />}
-      <How intent={intent} />
-      {error !== undefined && <ProblemView error={error} />}
-      <div className="row end">
-        <Button onPress={onClose}>Cancel</Button>
-        <Button
-          kind="primary"
-          danger={place}
-          why={place ? busy : undefined}
-          disabled={place ? typed !== n.name : !name}
-          onPress={() => void run(intent, operation => go(`${operation}?continue`)).then(onClose, setError)}
-        >
-          {place ? `Restore ${n.name}` : 'Restore to a new network'}
-        </Button>
-      </div>
-    </Dialog>
   )
 }
 
@@ -283,9 +187,15 @@ function Plan({ n, onClose }: { n: api.Network; onClose: () => void }) {
   const [every, setEvery] = useState(String(n.backupEverySeconds / 3600 || ''))
   const [keep, setKeep] = useState(String(n.backupKeep || ''))
   const [continuous, setContinuous] = useState(n.backupContinuous)
+  const [target, setTarget] = useState('')
   const [error, setError] = useState<unknown>()
   const hours = Number(every || 0)
-  const intent = schedule(n, { every: hours ? `${hours}h` : '', keep: Number(keep || 0), continuous })
+  const intent = schedule(n, {
+    every: hours ? `${hours}h` : '',
+    keep: Number(keep || 0),
+    continuous,
+    target: target.trim() || undefined,
+  })
   return (
     <Dialog title="Backup schedule" open onClose={onClose}>
       <Field
@@ -302,6 +212,12 @@ function Plan({ n, onClose }: { n: api.Network; onClose: () => void }) {
         value={keep}
         onChange={setKeep}
         hint="Empty: all. Older scheduled ones are deleted"
+      />
+      <Field
+        label="Another store"
+        value={target}
+        onChange={setTarget}
+        hint="store:NAME of the managed service, or an address that begins with s3: or file:. Empty: the present one"
       />
       <Check value={continuous} onChange={setContinuous}>
         Copy each ledger file as soon as it is complete. A loss of all nodes then loses at most the last minute or so

@@ -1,20 +1,22 @@
-// What the dialog that deletes a network says: first, whether a backup outlives it.
-import { useQuery } from '@tanstack/react-query'
+// The dialog that deletes a network. It says first whether a backup outlives the network.
+import { type UseQueryResult, useQuery } from '@tanstack/react-query'
+import { useEffect, useState } from 'react'
 import { Link } from 'wouter'
 import * as api from '../../api/portal'
+import { remove } from '../../intents'
+import { Act } from '../../network/act'
 import { isLedger } from '../../network/kind'
 import { count } from '../../ui/format'
-import { Notice, Time } from '../../ui/ui'
+import { Check, Notice, Time } from '../../ui/ui'
 
 // outliving returns the backups that stay after a deletion. The status can name one that was deleted since, so the
-// store's list counts if it is known. That leaves out a continuous backup unless it is damaged.
-export function outliving(created: string, last?: api.Backup, listed?: api.Backup[]): api.Backup[] {
-  const isUnlisted = !listed || (last?.continual && !listed.some(b => b.continual))
-  const all = [...(last && isUnlisted ? [last] : []), ...(listed ?? [])]
-  return all.filter(b => Date.parse(b.at) >= Date.parse(created)) // older ones are of an earlier network with this name
+// store's list counts if it is known.
+export function outliving(last?: api.Backup, listed?: api.Backup[]): api.Backup[] {
+  const all = listed ?? (last ? [last] : [])
+  return all.filter(b => !b.networkDeleted) // those are of an earlier network
 }
 
-const canRestore = (b: api.Backup) => !b.damage && !b.noRecoveryShares
+export const canRestore = (b: api.Backup) => !b.damage && !b.noRecoveryShares
 
 // lackOf says why none of these backups can bring a network back, or returns ''.
 export function lackOf(backups: api.Backup[]): string {
@@ -28,13 +30,51 @@ export function unsaved(status: api.Network['status'], backups: api.Backup[]): n
   return newest ? Math.max(0, (status.committedSeqno ?? 0) - (newest.seqno ?? 0)) : 0
 }
 
-export function Deletion({ n }: { n: api.Network }) {
+export function DeleteNetwork({ n }: { n: api.Network }) {
+  const [skips, setSkips] = useState(false)
+  return (
+    <Act
+      danger
+      intent={remove(n, skips)}
+      type={n.name}
+      why={n.deleteProtection ? 'Protected from deletion.' : undefined}
+      confirm={<Consequences n={n} skips={skips} onSkips={setSkips} />}
+    />
+  )
+}
+
+function Consequences({ n, skips, onSkips }: { n: api.Network; skips: boolean; onSkips: (v: boolean) => void }) {
+  // A choice from an earlier dialog must not be preselected.
+  useEffect(() => () => onSkips(false), [onSkips])
   const stored = useQuery({
     queryKey: ['backups before deletion', n.name],
     queryFn: () => api.backups(n.name),
     gcTime: 0,
   })
-  const backups = outliving(n.createdAt, n.status.lastBackup, stored.data)
+  const days = stored.data?.finalBackupDays
+  return (
+    <>
+      {days && !skips ? (
+        <p>
+          Makes a final backup, and then stops all nodes and deletes their ledgers.{' '}
+          <b>For {count(days, 'day')}, you can restore the network</b> under Networks. Its other backups stay until
+          somebody deletes them.
+        </p>
+      ) : (
+        <Loss n={n} stored={stored} />
+      )}
+      {(!!days || stored.isError) && (
+        <Check value={skips} onChange={onSkips}>
+          Make no final backup
+        </Check>
+      )}
+    </>
+  )
+}
+
+// Loss says what a deletion without a final backup loses.
+function Loss({ n, stored }: { n: api.Network; stored: UseQueryResult<{ backups: api.Backup[] }> }) {
+  const backups = outliving(n.status.lastBackup, stored.data?.backups)
   const lack = !stored.isPending && lackOf(backups)
   const newest = Math.max(0, ...backups.filter(canRestore).map(b => Date.parse(b.at) || 0))
   const behind = stored.isPending ? 0 : unsaved(n.status, backups)

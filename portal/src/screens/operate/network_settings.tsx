@@ -4,7 +4,7 @@ import { Link } from 'wouter'
 import type { ReactNode } from 'react'
 import { nameOf } from '../../api/people'
 import * as api from '../../api/portal'
-import { remove, setDeleteProtection, setRunning } from '../../intents'
+import { setDeleteProtection, setRunning } from '../../intents'
 import {
   Address,
   DateTime,
@@ -25,7 +25,7 @@ import { kindOf } from '../../network/kind'
 import { ShowHousekeeping, isRoutineOperation } from '../../network/housekeeping'
 import { Crumb, type PageProps } from '../../network/page'
 import { kindWords, operationState } from '../../network/state'
-import { Deletion } from './deletion'
+import { DeleteNetwork } from './deletion'
 
 export function NetworkSettings({ n }: PageProps) {
   const [housekeeping, setHousekeeping] = useState(false)
@@ -104,14 +104,8 @@ export function NetworkSettings({ n }: PageProps) {
                 }
               />
             </Setting>
-            <Setting name="Delete" text="Stops all nodes and deletes their ledgers. Backups are kept.">
-              <Act
-                danger
-                intent={remove(n)}
-                type={n.name}
-                why={n.deleteProtection ? 'Protected from deletion.' : undefined}
-                confirm={<Deletion n={n} />}
-              />
+            <Setting name="Delete" text="Stops all nodes and deletes their ledgers. Its backups stay, under Networks.">
+              <DeleteNetwork n={n} />
             </Setting>
           </ul>
         </Panel>

@@ -119,7 +119,11 @@ export function OperationPage({ id }: { id: string }) {
         <Notice
           tone="healthy"
           actions={
-            op.kind !== 'delete' && (
+            op.kind === 'delete' ? (
+              <Link className="button" href={`/networks/${op.network.name}`}>
+                Its backups
+              </Link>
+            ) : (
               <>
                 {op.kind === 'backup' && (
                   <Link className="button" href={`/networks/${op.network.name}/backups`}>
