@@ -136,7 +136,10 @@ enabled_operator_features.`,
 			state = fmt.Sprintf("lacks entries 1 to %d, and is verified from %d", first-1, first)
 		}
 		mayBeginLater := cmd.Flags().Changed("from") || !r.After.IsZero()
-		env.FailAtEnd(cmp.Or(d.checkSame(), d.checkStart(first, mayBeginLater), d.checkEnd(r.Good, node.LedgerFirstSeqno)))
+		err = cmp.Or(d.checkSame(), d.checkStart(first, mayBeginLater), d.checkEnd(r.Good, node.LedgerFirstSeqno))
+		if err != nil {
+			return err
+		}
 		result := map[string]any{
 			"fetched": d.fetched, "bytes": d.bytes, "from": first, "to": d.next - 1, "verified_to": r.Good, "committed": committed, "trusted": r.Trusted,
 		}
