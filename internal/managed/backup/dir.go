@@ -54,6 +54,10 @@ func (d *dirStore) Put(ctx context.Context, key string, r io.ReaderAt, size int6
 			os.Remove(f.Name())
 		}
 	}()
+	err = needRoom(filepath.Dir(name), size)
+	if err != nil {
+		return err
+	}
 	n, err := io.Copy(f, ctxtime.Reader(ctx, io.NewSectionReader(r, 0, size)))
 	if err != nil {
 		return err

@@ -69,6 +69,9 @@ func (m *Manifest) download(ctx context.Context, st Store, files []File, dir str
 func (m *Manifest) downloadFile(ctx context.Context, st Store, f File, to string, seen io.Writer) error {
 	return wholefile.InPlace(filepath.Clean(to), os.O_RDWR|os.O_APPEND, 0o600, func(out *os.File) error {
 		info, err := out.Stat()
+		if err == nil && info.Size() < f.SizeBytes {
+			err = needRoom(filepath.Dir(to), f.SizeBytes-info.Size())
+		}
 		if err != nil {
 			return err
 		}

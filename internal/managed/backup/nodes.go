@@ -1,6 +1,7 @@
 package backup
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"crypto/tls"
@@ -169,6 +170,10 @@ func (s *Nodes) file(base, name string, size int64) SourceFile {
 	f := SourceFile{Name: name, SizeBytes: size}
 	f.digest = func(ctx context.Context) (string, error) { return s.digest(ctx, base+name, size) }
 	f.fetch = func(ctx context.Context, received io.Writer) (*os.File, string, error) {
+		err := needRoom(cmp.Or(s.o.Scratch, os.TempDir()), size)
+		if err != nil {
+			return nil, "", fmt.Errorf("fetch %s: %w", name, err)
+		}
 		to, err := os.CreateTemp(s.o.Scratch, "node-file-")
 		if err != nil {
 			return nil, "", err
