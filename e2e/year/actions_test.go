@@ -51,7 +51,7 @@ func (w *world) reasonFor(p *person, args []string) reason {
 		return needless
 	case overrides:
 		return forLoss
-	case !w.founded, is("server", "proxy", "keeper run", "network list", "backup create", "backup delete"):
+	case !w.founded, is("server", "proxy", "keeper run", "network list", "network delete", "backup create", "backup delete"):
 		return routine
 	case is("proposal create", "proposal list", "proposal show", "proposal vote", "member add", "member remove", "member replace", "identity renew"):
 		return routine

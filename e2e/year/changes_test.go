@@ -27,8 +27,14 @@ const retentionPeriod = time.Minute
 // retain has members vote for a period, and waits until the first entries are due.
 func (w *world) retain() {
 	w.insist(func() error { return w.observer.Retains(w.t.Context(), retentionPeriod) })
-	w.decide(action("set_retention", fmt.Sprintf("period=%.0fs", retentionPeriod.Seconds()))...)
+	w.decideRetention(fmt.Sprintf("period=%.0fs", retentionPeriod.Seconds()))
 	testkit.Elapse(retentionPeriod, "the period passes")
+}
+
+func (w *world) decideRetention(arg string) {
+	w.confirming = true
+	w.decide(action("set_retention", arg)...)
+	w.confirming = false
 }
 
 func (w *world) switchSealing() {

@@ -118,6 +118,9 @@ func (w *world) obey(p *person, args ...string) (string, error) {
 	if err == nil || isUndecided(err) {
 		return stdout, err
 	}
+	if w.confirming && strings.Contains(err.Error(), "pass --yes") && !slices.Contains(args, "--yes") {
+		return w.obey(p, append(slices.Clone(args), "--yes")...)
+	}
 	signing := printed(err.Error(), `trust sign --as MEMBER --accept-loss \d+`)
 	if signing != nil && args[0] != "trust" {
 		signing[slices.Index(signing, "MEMBER")] = p.key

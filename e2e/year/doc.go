@@ -11,11 +11,12 @@
 // bucket. Two proxies with the first day's trust file keep writing. Certificates last minutes, keepers wait two
 // seconds, and alerts have no delay. The server's other times are the real ones. Every fourth seed is founded by
 // the last release, which make builds unless YEAR_OLD names a directory with its binaries. In seeds 2, 6, 10 and
-// so on, members first vote for a retention of one minute.
+// so on, members first vote for a retention of one minute. In seeds 3, 7, 11 and so on, they vote for cuts, and the
+// bucket has no Object Lock.
 //
 // The server with its nodes has one disk, and the other parties have another. Each is ext4 in an image, and loses
 // all unsynced data in a power cut. The binaries are linked with package wallclock, so that the server's clock can
-// be wrong. Events happen to a node, the machine, its clock, the store, members or the service. About a third begin
+// be wrong. Events happen to a node, the machine, its clock, the store, members, the service or its history. About a third begin
 // during the repair of the last one: at once (now:), when a node joins (join:), or after a few seconds (soon:).
 // With unseen:power-cut, keepers are paused from before a deciding ballot until the power has failed.
 //
@@ -24,9 +25,13 @@
 //   - A lost write: each committed write must be in the ledger once, in its transaction. A restore may lose only
 //     those since a minute before BackupRecent was last True. The bucket must have a sound backup. With retention,
 //     no entry may go before its period has passed, whatever the server's clock says.
+//     Each transaction that retention has not taken must be in a file that the nodes use, and after the deletion of
+//     the network in a backup.
 //   - A false claim: conditions and figures must agree with the observer's own writes and with the bucket, within
 //     40 seconds. A lasting fault must reach the webhook, and its alert must end again. An entry whose period has
-//     passed must come to get 410, while its status, the state and later receipts stay.
+//     passed must come to get 410, while its status, the state and later receipts stay. While HistoryErased is True,
+//     no file of a node, the server or a store may have an erased write. The observer decrypts what it finds at any
+//     position of any file, with the ledger secrets that the members' shares open.
 //   - No return: within four minutes, and the time of people's commands, all clients must write, the network must
 //     be healthy, and all keepers ready.
 //
@@ -43,10 +48,12 @@
 //     upgrade has begun.
 //   - No clock advances while a member is away, and only keepers see the deployed JavaScript.
 //   - With retention, a write that is lost during a repair of more than a minute can pass as gone.
+//   - The gap of a pair of power cuts is made by hand. Files are not judged until a restore has ended. After a wrong
+//     clock, the date of an erasure is not judged, but the members' cut is.
 //   - A full disk has room again before the next event, and no restore goes back behind a change of members or a removal.
 //
 // Reading order: plan_test.go (a seed becomes a list of events), year_test.go (the run, and the checks after each
-// event), events_test.go and changes_test.go (the events), members_test.go and votes_test.go (how members live),
+// event), events_test.go, changes_test.go and history_test.go (the events), members_test.go and votes_test.go (how members live),
 // people_test.go (what else they may have to do), and actions_test.go (which counts that). world_test.go founds the network,
 // and machine_test.go, disk_test.go, clock_test.go and store_test.go are what the events break.
 // The judge is package observer.

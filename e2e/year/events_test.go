@@ -8,7 +8,6 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"syscall"
@@ -29,6 +28,8 @@ type event struct {
 	happen      func(*world)
 	onOldNodes  bool // it may come before the upgrade
 	needsHealth bool // it never begins during a repair
+	needsLock   bool // of the bucket, which no plan with an erasure has
+	erases      bool // members vote for a cut
 	decides     bool // it ends with a vote that passes
 }
 
@@ -47,6 +48,7 @@ func events() []event {
 		{name: powerCutEvent, weight: 8, happen: func(w *world) { w.powerCut(0) }},
 		{name: "long-power-cut", weight: 2, happen: func(w *world) { w.powerCut(50 * time.Second) }},
 		{name: "power-cut-with-little-space", weight: 1, happen: (*world).powerCutWithLittleSpace, needsHealth: true},
+		{name: "power-cuts-in-a-pair", weight: 3, happen: (*world).powerCutsInAPair, needsHealth: true},
 		{name: "power-cut-everywhere", weight: 4, happen: (*world).powerCutEverywhere},
 		{name: "hung-disk", weight: 2, happen: (*world).hangDisk},
 		{name: "hung-primary", weight: 2, happen: func(w *world) { w.hangNode("Primary") }, needsHealth: true},
@@ -58,8 +60,9 @@ func events() []event {
 		{name: "full-disk", weight: 3, happen: (*world).fillDisk},
 		{name: "damaged-ledger", weight: 1, happen: (*world).damageLedger, needsHealth: true},
 		{name: "hung-store", weight: 2, happen: (*world).hangStore, onOldNodes: true},
-		{name: "damaged-store", weight: 2, happen: (*world).damageStore, onOldNodes: true},
-		{name: "locked-backup-deleted", weight: 1, happen: (*world).deleteLockedBackup, needsHealth: true},
+		{name: "damaged-store", weight: 2, happen: (*world).damageStore, onOldNodes: true, needsLock: true},
+		{name: "locked-backup-deleted", weight: 1, happen: (*world).deleteLockedBackup, needsHealth: true, needsLock: true},
+		{name: "killed-in-backup", weight: 3, happen: (*world).killInBackup, needsHealth: true},
 		{name: "quiet", weight: 2, happen: (*world).beQuiet, onOldNodes: true},
 		{name: "renewal", weight: 2, happen: (*world).renew, onOldNodes: true},
 		{name: "rekey", weight: 3, happen: (*world).rekey, onOldNodes: true, decides: true},
@@ -73,6 +76,10 @@ func events() []event {
 		{name: "keeper-down", weight: 3, happen: func(w *world) { w.stopKeepers(1) }},
 		{name: "two-keepers-down", weight: 1, happen: func(w *world) { w.stopKeepers(2) }},
 		{name: "directory-lost", weight: 3, happen: (*world).loseDirectory},
+		{name: "restored-in-place", weight: 2, happen: (*world).restoreInPlace, needsHealth: true},
+		{name: "restored-behind-a-cut", weight: 1, happen: (*world).restoreBehindACut, needsHealth: true, erases: true},
+		{name: "network-deleted", weight: 2, happen: (*world).deleteNetwork, needsHealth: true},
+		{name: "erasure", weight: 15, happen: (*world).erase, needsHealth: true, erases: true},
 		{name: upgradeEvent, happen: (*world).upgrade, needsHealth: true},
 		{name: retentionEvent, happen: (*world).retain, needsHealth: true},
 	}
@@ -142,25 +149,25 @@ func (w *world) hangNode(role string) {
 	w.awaitClients()
 }
 
-// powerCutWithLittleSpace restarts the network on a disk that has no room for a copy of the ledger.
+// powerCutWithLittleSpace restarts the network on a disk that has no room for a copy of the ledger, or of its open file.
 func (w *world) powerCutWithLittleSpace() {
-	// The ledger is far larger than the free space, because the event proves nothing if a copy of it fits.
-	const entry, ledger, free = 512 << 10, 32 << 20, 12 << 20
+	// Both are larger than the free space, because the event proves nothing if a copy fits.
+	const ballast, free = 16 << 20, 12 << 20
 	if !w.ballast {
-		for range ledger / entry {
-			w.insist(func() error { return w.observer.WriteBallast(w.t.Context(), entry) })
-		}
-		w.insist(func() error { return w.observer.WriteBallast(w.t.Context(), 1) }) // snapshots have the newest entry
+		w.writeBallast(ballast)
 		w.decide(action("trigger_snapshot")...)
 		w.awaitClients()
 		w.ballast = true
 	}
+	w.writeBallast(ballast)
 	w.cutPower()
 	// If the cut has interrupted a backup, the server deletes its temporary copy at the start, which would make room.
 	release := w.disk.holdSpace(filepath.Join(w.data, "scratch"))
 	w.disk.leaveFree(free)
+	began := time.Now()
 	w.powerCut(0)
 	w.awaitClients()
+	w.require(noReturn, w.observer.NeverFull(began))
 	release()
 	w.disk.leaveFree(diskSize)
 }
@@ -240,7 +247,7 @@ func (w *world) damageStore() {
 
 // deleteLockedBackup makes a whole backup, and has the operator delete it while Object Lock protects it.
 func (w *world) deleteLockedBackup() {
-	name := regexp.MustCompile(network + `-\d{8}-\d{6}`).FindString(w.must("backup", "create", network))
+	name := wholeBackup.FindString(w.must("backup", "create", network))
 	_, refusal := w.try(w.operator, "backup", "delete", network, name, "--yes")
 	_, err := w.observer.ReadObject(w.t.Context(), name+"/manifest.json")
 	if err != nil || refusal == nil {
@@ -281,15 +288,7 @@ func (w *world) stopKeepers(count int) {
 // loseDirectory destroys the server's machine with all disks. The operator then begins a restore on a new one, as
 // docs/operate/backup.md says.
 func (w *world) loseDirectory() {
-	w.store.resume()
-	w.awaitUpgrade()
-	// A restore undoes the last minute's votes too. This test does not follow members and users who return in that way.
-	if w.newMembers {
-		w.awaitSchedule()
-		w.awaitClients()
-		w.awaitBackup(time.Now())
-		w.newMembers, w.episode.soundBackup = false, ""
-	}
+	w.prepareRestore()
 	w.cutPower()
 	w.disk.unmount()
 	w.disk = newDisk(w.t, w.machine)
@@ -301,6 +300,29 @@ func (w *world) loseDirectory() {
 		restore = append(restore, w.newestBackup().Name)
 		w.observer.DisksLost(time.Now())
 	}
+	w.beginRestore()
+	w.alertsSince = time.Now()
+	w.startServer(*binFlag)
+	w.hastenAlerts()
+	w.must(restore...)
+	w.managedSince, w.episode.began = time.Now(), time.Now()
+}
+
+// prepareRestore waits until the backup has the last change of the members. A restore undoes the last minute's votes
+// too, and this test does not follow members and users who return in that way.
+func (w *world) prepareRestore() {
+	w.store.resume()
+	w.awaitUpgrade()
+	if w.newMembers {
+		w.awaitSchedule()
+		w.awaitClients()
+		w.awaitBackup(time.Now())
+		w.newMembers, w.episode.soundBackup = false, ""
+	}
+}
+
+// beginRestore notes that people may now have to do what a restore needs.
+func (w *world) beginRestore() {
 	w.episode.restored, w.episode.unscheduled = true, true
 	clear(w.votes)
 	for _, m := range w.members {
@@ -308,11 +330,6 @@ func (w *world) loseDirectory() {
 		m.awayUntil = 0 // its keeper will call it
 		m.mayHaveSeenLoss = true
 	}
-	w.alertsSince = time.Now()
-	w.startServer(*binFlag)
-	w.hastenAlerts()
-	w.must(restore...)
-	w.managedSince, w.episode.began = time.Now(), time.Now()
 }
 
 // upgrade begins to replace the nodes of the last release, and returns when the first new one runs.

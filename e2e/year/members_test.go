@@ -3,7 +3,9 @@
 package year
 
 import (
+	"crypto/rsa"
 	"crypto/sha256"
+	"crypto/x509"
 	"encoding/pem"
 	"errors"
 	"fmt"
@@ -54,6 +56,8 @@ func (w *world) withNewKey(p *person) *person {
 	w.handOver(m, m.key+"_enc_pubk.pem", w.dir)
 	block, _ := pem.Decode([]byte(harness.ReadText(w.t, w.certificateOf(m))))
 	m.id = fmt.Sprintf("%x", sha256.Sum256(block.Bytes))
+	block, _ = pem.Decode([]byte(harness.ReadText(w.t, filepath.Join(m.dir, m.key+"_enc_privk.pem"))))
+	w.shareKeys[m.id], _ = testkit.Must(x509.ParsePKCS8PrivateKey(block.Bytes)).(*rsa.PrivateKey)
 	return m
 }
 

@@ -61,7 +61,7 @@ func TestMutants(t *testing.T) {
 			run := func(env ...string) (string, int) {
 				env = append(env, isolated+"=") // each run needs namespaces of its own
 				runner := harness.Runner{Env: append(os.Environ(), env...)}
-				return runner.TryCombined(t, os.Args[0], "-test.run=^TestYear$", "-seeds=1", "-plan="+m.plan.String(), "-bin="+bin, "-patience=2m")
+				return runner.TryCombined(t, os.Args[0], "-test.run=^TestYear$", "-seeds=1", "-plan="+m.plan.String(), "-bin="+bin, "-patience=3m")
 			}
 			out, code := run()
 			if code != 0 {

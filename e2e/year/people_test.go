@@ -29,14 +29,15 @@ type episode struct {
 	began time.Time
 
 	fewKeepers bool // no majority has run its keepers, so members approve a recovery
-	restored   bool // all disks were lost
+	restored   bool // the network continues from a backup
 	upgrading  bool
 
 	unscheduled bool // the restored network has no backups yet
 	pausedUntil time.Time
 	soundBackup string // the continuous backup at soundAt, before the store was damaged
 	soundAt     time.Time
-	actedAt     time.Time // when people last looked
+	obeyed      observer.Condition // the last one that has made the operator delete a backup
+	actedAt     time.Time          // when people last looked
 }
 
 // readyForReboot returns nil if nothing of the episode is left, and the server promises a reboot without people.

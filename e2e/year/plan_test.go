@@ -44,9 +44,9 @@ func (p plan) upgrades() bool {
 
 // newPlan returns the plan of a seed. A longer plan begins with the shorter one. Every fourth seed founds its
 // network with the last release, and upgrades it in one of its first three events. The seeds midway between them
-// begin with a vote for retention.
+// begin with a vote for retention. Only the seeds 3, 7, 11 and so on have erasures.
 func newPlan(seed uint64, length int) (p plan) {
-	const stream = 152                            // one with which the first seeds have all that TestPlansRepeatAndHaveEachEvent wants
+	const stream = 203                            // one with which the first seeds have all that TestPlansRepeatAndHaveEachEvent wants
 	random := rand.New(rand.NewPCG(seed, stream)) //nolint:gosec // a seed must repeat
 	upgradeAt := -1
 	if seed%4 == 0 {
@@ -55,7 +55,8 @@ func newPlan(seed uint64, length int) (p plan) {
 	for i := range length {
 		var choices []event
 		for _, e := range events() {
-			switch {
+			switch erases := seed%4 == 3; {
+			case erases && e.needsLock, !erases && e.erases:
 			case i == upgradeAt && e.name == upgradeEvent:
 				choices = append(choices, e)
 			case i > upgradeAt, i < upgradeAt && e.onOldNodes:

@@ -17,7 +17,7 @@ import (
 	"synod/internal/lab/testkit"
 )
 
-// store is a bucket with Object Lock. All seeds share the S3 server, so each reaches it through a proxy that can hang.
+// store is a bucket, with Object Lock unless the plan erases. All seeds share the S3 server, so each reaches it through a proxy that can hang.
 type store struct {
 	*minio.Client
 	bucket string
@@ -26,9 +26,11 @@ type store struct {
 	hangs  bool
 }
 
-func newStore(t *testing.T, s3 *minio.Client, bucket string) *store {
-	testkit.NoError(t, s3.MakeBucket(t.Context(), bucket, minio.MakeBucketOptions{ObjectLocking: true}))
-	testkit.NoError(t, s3.SetObjectLockConfig(t.Context(), bucket, new(minio.Compliance), new(uint(1)), new(minio.Days)))
+func newStore(t *testing.T, s3 *minio.Client, bucket string, locked bool) *store {
+	testkit.NoError(t, s3.MakeBucket(t.Context(), bucket, minio.MakeBucketOptions{ObjectLocking: locked}))
+	if locked {
+		testkit.NoError(t, s3.SetObjectLockConfig(t.Context(), bucket, new(minio.Compliance), new(uint(1)), new(minio.Days)))
+	}
 	s := &store{Client: s3, bucket: bucket}
 	forward := httputil.NewSingleHostReverseProxy(s3.EndpointURL())
 	forward.ErrorLog = log.New(io.Discard, "", 0) // each power cut breaks requests off

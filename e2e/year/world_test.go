@@ -15,6 +15,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -56,6 +57,9 @@ type world struct {
 	clients      []*verifyingClient
 	observer     *observer.Observer
 
+	shareKeys   shareKeys
+	filesReadAt time.Time
+
 	founded bool // from then on, the actions of people count
 	actions actions
 	keys    int              // the number of members' keys that were made
@@ -70,6 +74,7 @@ type world struct {
 	oldRelease   string // the name of the last release, until its last node has gone
 	sealed       bool   // members allow a sealed resume
 	newMembers   bool   // members or their keys have changed, or a user was removed, since the last restore
+	confirming   bool   // members vote for retention, and have read its warning
 	ballast      bool   // the ledger was made long
 }
 
@@ -88,10 +93,10 @@ func newWorld(t *testing.T, seed uint64, p plan, s3 *minio.Client, port int) *wo
 	w.random = rand.New(rand.NewPCG(seed, 1)) //nolint:gosec // a seed must repeat
 	w.log = log.New(w.openLog("year"), "", log.Ltime|log.Lmicroseconds)
 	t.Logf("seed %d, in %s: %s", seed, dir, p)
-	w.store = newStore(t, s3, fmt.Sprint("public-", port))
+	w.store = newStore(t, s3, fmt.Sprint("public-", port), !slices.ContainsFunc(p, func(s step) bool { return s.erases }))
 	w.disk, w.home = newDisk(t, w.machine), newDisk(t, filepath.Join(dir, "members"))
 	w.data = filepath.Join(w.disk.dir, "data")
-	w.actions = actions{}
+	w.actions, w.shareKeys = actions{}, shareKeys{}
 	w.votes = map[string]*vote{}
 	w.operator = w.newPerson("operator")
 	w.setClock(0)
@@ -192,6 +197,7 @@ func (w *world) newObserver() {
 	testkit.NoError(w.t, err)
 	config := observer.Config{
 		Service: w.url, User: user, Token: w.token, Bucket: w.store.directURL(), Logf: w.log.Printf,
+		Data: w.data, SecretOf: w.secretOf,
 		Network: "https://" + local(w.port) + "/subscriptions/00000000-0000-0000-0000-000000000001/resourceGroups/default" +
 			"/providers/Microsoft.ConfidentialLedger/managedCCFs/" + network,
 	}

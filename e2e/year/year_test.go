@@ -78,10 +78,11 @@ func needDisks(t *testing.T) {
 	}
 }
 
-// TestShortYear is what CI has time for: one service that loses its primary, and its power during that repair.
+// TestShortYear is what CI has time for: one service that loses its primary, and its power during that repair. Then
+// it loses its power twice in a row, and erases its entries.
 func TestShortYear(t *testing.T) {
 	needDisks(t)
-	events, err := parsePlan("kill-primary join:power-cut-everywhere")
+	events, err := parsePlan("kill-primary join:power-cut-everywhere power-cuts-in-a-pair erasure")
 	testkit.NoError(t, err)
 	port, _ := ports.Range(t, portsOfAWorld)
 	newWorld(t, 1, events, harness.StartS3(t), port).live(&totals{})
@@ -175,6 +176,7 @@ func (w *world) check() {
 	})
 	found, err := w.observer.CheckWrites(entries, listedAt)
 	w.require(lostWrite, err)
+	w.checkFiles()
 	w.await(falseClaim, "members have voted for a period", w.observer.AwaitsHorizon(ctx))
 	w.require(falseClaim, w.observer.CheckBackupClaim(ctx))
 	w.awaitBackup(listedAt.Add(-observer.BackupWindow))
@@ -224,6 +226,10 @@ func (w *world) await(finding, what string, done func() error) {
 	testkit.Poll(3**patience, 500*time.Millisecond, func() bool {
 		w.restartClients()
 		w.require(falseClaim, w.observer.CheckClaims(w.alertsSince))
+		// Until a restore has ended, the files and the status can be those of different histories.
+		if time.Since(w.filesReadAt) > filesEvery && !w.episode.restored {
+			w.checkFiles()
+		}
 		err = done()
 		return err == nil || time.Since(began)-(w.peopleTime-peopleTime) > *patience
 	})

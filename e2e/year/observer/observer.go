@@ -28,7 +28,10 @@ type Config struct {
 	Network string          // the network's URL in the management API, without a query
 	Token   func() string   // for that API; a new server has another one
 	Bucket  string          // the URL of the bucket with the backups, which anybody may read
-	Logf    func(format string, args ...any)
+	Data    string          // the server's data directory
+	// SecretOf returns the ledger secret that the members' shares in a row of their table open, or nil.
+	SecretOf func(shares []byte) []byte
+	Logf     func(format string, args ...any)
 }
 
 // Observer collects evidence while Run runs. Several goroutines may use it.
@@ -37,14 +40,20 @@ type Observer struct {
 	asUser, plain *http.Client
 	writing       sync.RWMutex // writers share it, and a quiet period holds it
 
-	mu       sync.Mutex // guards the rest
-	evidence evidence
-	writes   []write
-	attempts int
-	clients  map[string]probe // the last write of each verifying client
+	reading sync.Mutex // guards reader and files
+	reader  *reader
+	files   map[string]file // as they were read last, by their paths
+
+	mu          sync.Mutex // guards the rest
+	evidence    evidence
+	writes      []write
+	everWritten []write // with those that a restore has dropped
+	attempts    int
+	clients     map[string]probe // the last write of each verifying client
 	// excusedFrom is the time from which on a restore may have lost writes, up to excusedUntil.
 	excusedFrom, excusedUntil time.Time
 	period                    time.Duration // of retention; 0 without it
+	cutAt                     time.Time     // members have let the writes before it go
 	early                     error         // about the first entry that has gone before its period had passed
 }
 
@@ -56,7 +65,10 @@ type probe struct {
 
 // New returns an observer that has seen nothing yet.
 func New(config Config) *Observer {
-	return &Observer{config: config, asUser: NewClient(config.User), plain: NewClient(), clients: map[string]probe{}}
+	return &Observer{
+		config: config, asUser: NewClient(config.User), plain: NewClient(), clients: map[string]probe{},
+		reader: newReader(config.SecretOf), files: map[string]file{},
+	}
 }
 
 // NewClient returns a client that accepts any server. The observer measures whether anything serves at an

@@ -24,8 +24,11 @@ func (o *Observer) Retains(ctx context.Context, period time.Duration) error {
 	return nil
 }
 
-// mayBeGone reports whether a write's period has passed, by the observer's own clock. The caller holds mu.
-func (o *Observer) mayBeGone(w write) bool { return o.period > 0 && time.Since(w.began) >= o.period }
+// mayBeGone reports whether a write's period has passed, by the observer's own clock, or a cut has let it go. The
+// caller holds mu.
+func (o *Observer) mayBeGone(w write) bool {
+	return o.period > 0 && time.Since(w.began) >= o.period || w.at.Before(o.cutAt)
+}
 
 // aroundPeriod returns the newest write whose period has passed, and the oldest that has some of it left. Either may be zero.
 func (o *Observer) aroundPeriod(left time.Duration) (old, young write) {

@@ -33,6 +33,7 @@ type Condition struct{ Type, Status, Reason, Message, Severity string }
 type Node struct {
 	Ordinal, PID          int
 	Role, Health, Release string
+	Address               string
 }
 
 // Member is a member in a status.
@@ -86,6 +87,19 @@ func (o *Observer) ServerStarts() {
 		return
 	}
 	o.evidence.statuses = append(o.evidence.statuses, Status{At: time.Now(), Err: errors.New("the server starts")})
+}
+
+// NeverFull returns an error if a status since a time has said that the disk of a node is full.
+func (o *Observer) NeverFull(since time.Time) error {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	for _, s := range o.evidence.statuses {
+		c := s.Condition("Degraded")
+		if s.At.After(since) && c.Reason == "DiskFull" {
+			return fmt.Errorf("the product has used up the free space at %s: %s", clock(s.At), c.Message)
+		}
+	}
+	return nil
 }
 
 // Serves returns nil if a plain client has written since a time, and still can.

@@ -30,7 +30,7 @@ type Entry struct{ Contents, TransactionID string }
 func (o *Observer) write(ctx context.Context, client *http.Client, url string) probe {
 	o.mu.Lock()
 	o.attempts++
-	w := write{contents: fmt.Sprint("entry ", o.attempts)}
+	w := write{contents: fmt.Sprintf(markFormat, o.attempts)}
 	o.mu.Unlock()
 
 	w.began = time.Now()
@@ -42,14 +42,18 @@ func (o *Observer) write(ctx context.Context, client *http.Client, url string) p
 	if err == nil {
 		o.mu.Lock()
 		o.writes = append(o.writes, w)
+		o.everWritten = append(o.everWritten, w)
 		o.mu.Unlock()
 	}
 	return probe{began: w.began, ended: w.at, err: err}
 }
 
 // WriteOnce writes one entry, also in a quiet period.
-func (o *Observer) WriteOnce(ctx context.Context) error {
-	return o.write(ctx, o.asUser, o.config.Service+entriesPath+"&waitForCommit=true").err
+func (o *Observer) WriteOnce(ctx context.Context) error { return o.WriteTo(ctx, o.config.Service) }
+
+// WriteTo is WriteOnce for the address of one node.
+func (o *Observer) WriteTo(ctx context.Context, address string) error {
+	return o.write(ctx, o.asUser, address+entriesPath+"&waitForCommit=true").err
 }
 
 // WriteBallast makes the ledger longer, with an entry in a collection that no check reads.
@@ -106,6 +110,11 @@ func (o *Observer) DisksLost(soundAt time.Time) {
 	o.excusedUntil = time.Now()
 }
 
+// mayBeLost reports whether DisksLost has excused a write. The caller holds mu.
+func (o *Observer) mayBeLost(w write) bool {
+	return w.at.After(o.excusedFrom) && w.at.Before(o.excusedUntil)
+}
+
 // CheckWrites wants each write from before a time in a list that was read after it: once, and in the transaction
 // that its client was told. Only retention may take one away, after its period. It returns the number of writes that it has found.
 func (o *Observer) CheckWrites(entries []Entry, before time.Time) (found int, err error) {
@@ -125,7 +134,7 @@ func (o *Observer) CheckWrites(entries []Entry, before time.Time) (found int, er
 		case w.at.After(before):
 		case len(in) == 1 && in[0] == w.transaction:
 			found++
-		case len(in) == 0 && w.at.After(o.excusedFrom) && w.at.Before(o.excusedUntil):
+		case len(in) == 0 && o.mayBeLost(w):
 			continue
 		case len(in) == 0 && o.mayBeGone(w):
 		default:
