@@ -128,6 +128,7 @@ func (w *world) writeBallast(size int) {
 func (w *world) killInBackup() {
 	const ballast = 8 << 20 // so that the copy takes a while
 	w.insist(func() error {
+		w.insist(func() error { return w.observer.WriteOnce(w.t.Context()) }) // even a short copy has a marked write
 		w.writeBallast(ballast)
 		before := w.unfinishedCopies()
 		w.must("backup", "create", network, "--to", "store:default", "--no-wait")
@@ -150,7 +151,7 @@ func (w *world) killInBackup() {
 	w.startServer(*binFlag)
 }
 
-// unfinishedCopies returns the large files in the server's own store that have no final name.
+// unfinishedCopies returns the large copies of ledger files in the server's own store that have no final name.
 func (w *world) unfinishedCopies() map[string]bool {
 	found := map[string]bool{}
 	_ = filepath.WalkDir(filepath.Join(w.data, "backups"), func(path string, d fs.DirEntry, err error) error {
@@ -159,7 +160,7 @@ func (w *world) unfinishedCopies() map[string]bool {
 		}
 		info, err := d.Info()
 		_, isFinal := ledger.ParseName(d.Name())
-		if err == nil && !isFinal && info.Size() > 64<<10 && !strings.HasSuffix(path, ".committed") {
+		if err == nil && !isFinal && info.Size() > 64<<10 && strings.HasPrefix(d.Name(), "ledger_") {
 			found[path] = true
 		}
 		return nil
