@@ -12,7 +12,7 @@ import (
 func (f *founders) managedStart(encryptionKey string) string {
 	f.put("request.json", fmt.Sprintf(`{"properties": {"constitution": %q, "memberIdentityCertificates": [{"certificate": %q, "encryptionkey": %q}]}}`,
 		constitutions.Default(), f.text("alice_cert.pem"), encryptionKey))
-	f.run(0, "charter write --request request.json", "")
+	f.run(0, "charter write --request request.json --policy policy.json", "")
 	return strings.NewReplacer(startBob, `{"certificate_file": "host_cert.pem", "data_json_file": "operator.json"}`, `": 2`, `": 1`+managedLimit).Replace(meantStart)
 }
 

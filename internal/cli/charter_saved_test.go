@@ -18,8 +18,6 @@ func (f *founders) saveAs(network, address, certificate string) {
 func TestAnotherAddressDoesNotAvoidACharterThatNamesCode(t *testing.T) {
 	f := newFounders(t)
 	f.found(meantStart, "default.js", "other.js")
-	f.run(0, "attest policy "+f.env["SYNOD_URL"]+" --out policy.json", "")
-	f.run(0, "charter write --config start.json --policy policy.json", "")
 	f.save("https://another.example")
 	f.refuses("--as alice", "(?s)constitution: the service was founded with.*--charter none")
 	const warning = "warning: the service runs on hardware, but no policy"
@@ -38,6 +36,7 @@ func TestAnotherAddressDoesNotAvoidACharterThatNamesCode(t *testing.T) {
 // The server founds only the network with the weaker charter, and reports it for both requests.
 func TestNewerCharterDoesNotHideAnOlderOne(t *testing.T) {
 	f := newFounders(t)
+	f.withoutHardware()
 	f.found(meantStart, `": 2`, `": 1`)
 	strong := f.text("charter.json")
 	create := func(state, certificate string) {

@@ -23,7 +23,7 @@ const shippedStart = `"type": "Start", "start": {"constitution_files": ["shipped
 func (f *founders) requestShipped(more string) {
 	f.put("request.json", fmt.Sprintf(`{"properties": {%s "memberIdentityCertificates": [{"certificate": %q, "encryptionkey": %q}, {"certificate": %q, "encryptionkey": %q}]}}`,
 		more, f.text("alice_cert.pem"), f.text("alice_enc_pubk.pem"), f.text("bob_cert.pem"), f.text("bob_enc_pubk.pem")))
-	f.run(0, "charter write --request request.json", "")
+	f.run(0, "charter write --request request.json --policy policy.json", "")
 }
 
 // createShipped founds such a network, and saves its charter.
@@ -53,7 +53,7 @@ func TestServerCannotChooseItsOwnEntra(t *testing.T) {
 		return text
 	}
 	f.createShipped(constitution(genesis.Entra{}))
-	f.run(0, "member activate --as alice --charter charter.json", "\nthe service matches the charter")
+	f.run(0, "member activate --as alice --charter charter.json", "(?m)^the service matches the charter")
 
 	f.createShipped(constitution(genesis.Entra{Authority: "https://login.example", IssuerV1: "https://sts.example", Roots: f.text("host_cert.pem")}))
 	f.refusesBothWays("alice", "(?s)constitution: the service was founded with.*settings for Entra")
@@ -69,6 +69,7 @@ func TestNodeOfALaterReleaseExcusesNoConstitution(t *testing.T) {
 
 func TestStaleCharterYieldsOnlyToAnotherNetwork(t *testing.T) {
 	f := newFounders(t)
+	f.withoutHardware()
 	f.found(meantStart, `": 2`, `": 1`)
 	address, certificate := f.env["SYNOD_URL"], f.text("service1/cert.pem")
 	store := activation.NewStore(state.In(f.env["XDG_STATE_HOME"]))
@@ -90,7 +91,6 @@ func TestFirstActivationAfterTheOthersHaveRecovered(t *testing.T) {
 	stop := f.node("lost", strings.Replace(meantStart, `": 2`, `": 1`, 1), f.machine('a'))
 	f.run(0, "member activate --as alice", "")
 	f.decide("transition_service_to_open", fmt.Sprintf(`{"next_service_identity": %q}`, f.text("lost/cert.pem")))
-	f.run(0, "attest policy "+f.env["SYNOD_URL"]+" --out policy.json", "")
 	stop()
 
 	f.recover("recovered", "lost/ledger", f.machine('a'))
@@ -139,5 +139,5 @@ func TestRenewalIsNoDifferenceFromTheCharter(t *testing.T) {
 	validity := fmt.Sprintf(`{"valid_from": %q, "validity_period_days": 30}`, time.Now().Add(-time.Hour).UTC().Format("060102150405Z"))
 	f.decide("set_service_certificate_validity", validity)
 	f.decide("set_all_nodes_certificate_validity", validity)
-	f.run(0, "member activate --as bob --charter charter.json", "\nthe service matches the charter")
+	f.run(0, "member activate --as bob --charter charter.json", "(?m)^the service matches the charter")
 }

@@ -14,6 +14,7 @@ import (
 	"synod/internal/member/activation"
 	"synod/internal/member/state"
 	"synod/internal/node/config"
+	"synod/internal/node/tee"
 )
 
 // The parts of the start configuration that alice and bob mean. A hostile host replaces one of them.
@@ -29,7 +30,8 @@ const (
 // founders have their keys and their charter in the working directory.
 type founders struct {
 	*consortium
-	services int
+	services  int
+	isVirtual bool // found uses no hardware
 }
 
 func newFounders(t *testing.T) *founders {
@@ -45,7 +47,10 @@ func newFounders(t *testing.T) *founders {
 	f.put("operator.json", genesis.OperatorData)
 	f.put("start.json", `{"network": {"node_to_node_interface": {"bind_address": "127.0.0.1:0"}, "rpc_interfaces": {"main": {"bind_address": "127.0.0.1:0"}}},
 	  "command": {`+meantStart+`}}`)
-	f.run(0, "charter write --config start.json", "wrote charter.json")
+	stop := f.node("measured", meantStart, f.machine('a'))
+	f.run(0, "attest policy "+f.env["SYNOD_URL"]+" --out policy.json", "")
+	stop()
+	f.run(0, "charter write --config start.json --policy policy.json", "wrote charter.json")
 	return f
 }
 
@@ -60,7 +65,17 @@ func (f *founders) text(name string) string {
 // found starts a service, with pairs of an old and a new text replaced in its configuration.
 func (f *founders) found(start string, replace ...string) (stop func()) {
 	f.services++
-	return f.node(fmt.Sprint("service", f.services), strings.NewReplacer(replace...).Replace(start), f.machine('a'))
+	var machine tee.Machine
+	if !f.isVirtual {
+		machine = f.machine('a')
+	}
+	return f.node(fmt.Sprint("service", f.services), strings.NewReplacer(replace...).Replace(start), machine)
+}
+
+// withoutHardware is for a charter that names no code, which only founders of virtual nodes can use.
+func (f *founders) withoutHardware() {
+	f.isVirtual = true
+	f.run(0, "charter write --config start.json", "")
 }
 
 // decide has alice pass an action alone.
@@ -109,8 +124,12 @@ func TestActivationNamesEachDifferenceOfTheFounding(t *testing.T) {
 	f := newFounders(t)
 	const bob = "--as bob --charter charter.json"
 	stop := f.found(meantStart)
+	f.run(0, "charter write --config start.json", "")
 	f.run(0, "charter check charter.json", "(?s)not compared: the nodes' code.*matches the charter, as reported by the service")
-	f.run(0, "attest policy "+f.env["SYNOD_URL"]+" --out policy.json", "")
+	f.refuses(bob, "(?s)nothing proves which code has its keys.*--policy")
+	f.run(0, "member list", `(?s)Accepted.*Accepted`)
+	f.run(0, "attest policy "+f.env["SYNOD_URL"]+" --out present.json", "")
+	f.run(0, "member activate --policy present.json "+bob, "matches the charter, as hardware proves")
 	f.run(0, "charter write --config start.json --policy policy.json", "")
 	f.run(0, "charter show charter.json", `(?s) alice\n.* bob\n.*B & B.*recovery threshold +2\n.*host_data`)
 	f.run(0, "member activate "+bob, "matches the charter, as hardware proves")
@@ -152,7 +171,7 @@ func TestServerAddsOnlyOneOperatorWithoutAShare(t *testing.T) {
 	f := newFounders(t)
 	f.put("request.json", fmt.Sprintf(`{"properties": {"constitution": %q, "memberIdentityCertificates": [{"certificate": %q, "encryptionkey": %q}]}}`,
 		constitutions.Default(), strings.ReplaceAll(f.text("alice_cert.pem"), "\n", ""), f.text("alice_enc_pubk.pem")))
-	f.run(0, "charter write --request request.json", "")
+	f.run(0, "charter write --request request.json --policy policy.json", "")
 	f.put("earlier.json", `{"is_operator":true,"owner":"Synod managed service"}`)
 	const operator = `{"certificate_file": "host_cert.pem", "data_json_file": "operator.json"}`
 	start := strings.NewReplacer(startBob, operator, `": 2`, `": 1`+managedLimit).Replace(meantStart)
@@ -174,6 +193,18 @@ func TestServerAddsOnlyOneOperatorWithoutAShare(t *testing.T) {
 	f.run(0, "member activate --as alice", "matches the charter")
 }
 
+func TestLateFounderReviewsAnotherJoinPolicy(t *testing.T) {
+	f := newFounders(t)
+	f.found(meantStart)
+	f.run(0, "member activate --as alice --charter charter.json", "")
+	f.decide("add_snp_measurement", `{"measurement": "`+strings.Repeat("ab", 48)+`"}`)
+	f.refuses("--as bob --charter charter.json", "(?s)but has changed since.*the service admits measurement abab.*--accept-changes")
+	f.decide("set_recovery_threshold", `{"recovery_threshold": 1}`)
+	f.decide("transition_service_to_open", fmt.Sprintf(`{"next_service_identity": %q}`, f.text("service1/cert.pem")))
+	f.run(0, "charter write --config start.json", "")
+	f.run(command.ExitUnverified, "charter check charter.json", "code: the join policy has changed")
+}
+
 func TestLateFounderReviewsWhatHasChanged(t *testing.T) {
 	f := newFounders(t)
 	const bob, digest = "--as bob --charter charter.json", `(?s:.*)(--accept-changes \w+)`
@@ -187,7 +218,6 @@ func TestLateFounderReviewsWhatHasChanged(t *testing.T) {
 		{"set_recovery_threshold", `{"recovery_threshold": 1}`, "recovery threshold: "},
 		{"transition_service_to_open", fmt.Sprintf(`{"next_service_identity": %q}`, f.text("lost/cert.pem")), "settings: "},
 		{"set_sealed_resume", `{"allowed": true}`, "sealing: "},
-		{"add_snp_measurement", `{"measurement": "` + strings.Repeat("ab", 48) + `"}`, "code: the join policy has changed"},
 	} {
 		f.decide(c[0], c[1])
 		// What bob has accepted before this change does not cover it.

@@ -18,9 +18,10 @@ import (
 	"synod/internal/trust/evidence"
 )
 
-// codeNotNamed is the warning of each command that activates a member.
-const codeNotNamed = "the service runs on hardware, but no policy of yours lists the allowed code, so nothing proves which code has its keys: " +
-	"pass one with --policy; see docs/security/attestation.md"
+const (
+	codeNotNamed = "the service runs on hardware, but no policy of yours lists the allowed code, so nothing proves which code has its keys"
+	nameTheCode  = "pass one with --policy; see docs/security/attestation.md"
+)
 
 // Expected is what members compare a service with. A request that is signed elsewhere carries it to synod proposal submit.
 type Expected struct {
@@ -77,10 +78,13 @@ func Check(ctx context.Context, env *command.Env, cl *client.Client, address str
 	if err := Report(env, checked.Result); err != nil {
 		return nil, err
 	}
-	fmt.Fprintln(env.Stderr, checked.Verdict)
 	if !checked.CodeCompared && !want.Policy.NamesCode() && activation.ClaimsHardware(ctx, cl) {
-		command.Warn(env, codeNotNamed)
+		if checked.Saved != nil || want.Charter != nil { // a founder would believe in hardware, and let the host choose the code
+			return nil, hint.Add(command.Unverified(errors.New(codeNotNamed)), nameTheCode)
+		}
+		command.Warn(env, "%s: %s", codeNotNamed, nameTheCode)
 	}
+	fmt.Fprintln(env.Stderr, checked.Verdict)
 	showReaders(env, activation.Readers(ctx, cl, checked.Sealing), want.Members)
 	return checked, nil
 }
