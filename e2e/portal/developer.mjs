@@ -85,11 +85,12 @@ async function past() {
 async function callers() {
   const issuer = 'https://issuer.example'
   const { publicKey, privateKey } = generateKeyPairSync('rsa', { modulusLength: 2048 })
-  const signed = [{ alg: 'RS256', kid: 'k' }, { iss: issuer, nbf: 1, exp: 4e9 }].map(v => Buffer.from(JSON.stringify(v)).toString('base64url')).join('.')
+  const signed = [{ alg: 'RS256', kid: 'k' }, { iss: issuer, aud: 'notes', nbf: 1, exp: 4e9 }].map(v => Buffer.from(JSON.stringify(v)).toString('base64url')).join('.')
   const token = `${signed}.${createSign('sha256').update(signed).sign(privateKey, 'base64url')}`
   const jwks = { keys: [{ ...publicKey.export({ format: 'jwk' }), kid: 'k', issuer }] }
   await pass(`the signing keys of token issuer ${issuer} are replaced`, ['Add a token issuer', async form => {
     await form.getByLabel('Issuer', { exact: true }).fill(issuer)
+    await form.getByLabel('Accepted audiences').fill('notes')
     await form.getByText('From a file').click()
     const buffer = Buffer.from(`\uFEFF${JSON.stringify(jwks, null, 2).replaceAll('\n', '\r\n')}`, 'utf16le') // as PowerShell saves it
     await form.getByLabel('Key set file').setInputFiles({ name: 'jwks.json', mimeType: 'application/json', buffer })

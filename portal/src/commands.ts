@@ -103,7 +103,7 @@ export const withdraw = (url: string | undefined, id: string) =>
 export const activate = (url?: string) => command(`synod member activate ${signed(url)}`)
 export const takeShares = (url?: string) => command(`synod member take-shares ${signed(url)}`)
 export const addTokenIssuer = (url?: string) =>
-  command(`synod jwt add https://login.example.com --jwks keys.json ${signed(url)}`)
+  command(`synod jwt add https://login.example.com --audience notes --jwks keys.json ${signed(url)}`)
 export const makeUser = () => command('synod user keygen --name user0')
 export const renewUser = (url?: string) => command(`synod user renew user0 ${signed(url)}`)
 export const lintConstitution = () => command('synod constitution lint constitution.js')

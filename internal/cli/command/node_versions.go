@@ -16,20 +16,25 @@ import (
 // addressTimeout bounds the wait for one address. Members often reach only a load balancer.
 const addressTimeout = 3 * time.Second
 
-// ServingNode has the version "" if that is unknown.
-type ServingNode struct{ Name, Version string }
+// ServingNode has what a node says about itself, and zero values for what it does not say.
+type ServingNode struct {
+	Name     string
+	ID       string
+	Version  string
+	IsBanned bool // the join policy would not admit it again
+}
 
 // ServingNodes returns the node at c and all other trusted nodes, which include read replicas. No
 // table has their versions, so it asks each of them. The other nodes have patience to respond.
 func ServingNodes(ctx context.Context, c *client.Client, patience time.Duration) []ServingNode {
-	id, version := askVersion(ctx, c)
-	first := ServingNode{"the node at " + c.URL(), version}
+	first := describe(ctx, c)
+	first.Name = "the node at " + c.URL()
 	var listed nodewire.Nodes
 	if _, err := c.Get(ctx, "/node/network/nodes", &listed); err != nil {
 		return []ServingNode{first, {Name: "the other nodes"}}
 	}
 	others := slices.DeleteFunc(listed.Nodes, func(n nodewire.NodeInfo) bool {
-		return n.Status != tables.NodeTrusted || n.NodeID == id
+		return n.Status != tables.NodeTrusted || n.NodeID == first.ID
 	})
 	ctx, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
@@ -38,27 +43,28 @@ func ServingNodes(ctx context.Context, c *client.Client, patience time.Duration)
 	for i, n := range others {
 		// Goroutine: this function waits for it.
 		asking.Go(func() {
-			found[i] = ServingNode{"node " + ShortID(n.NodeID), versionOf(ctx, c.ServiceCertificate(), n)}
+			found[i] = describeListed(ctx, c.ServiceCertificate(), n)
+			found[i].Name = "node " + ShortID(n.NodeID)
 		})
 	}
 	asking.Wait()
 	return append(found, first)
 }
 
-// versionOf asks a node at its published addresses. If none responds, it returns the release that
-// the managed service has recorded, or "".
-func versionOf(ctx context.Context, serviceCert []byte, n nodewire.NodeInfo) string {
-	var version string
+// describeListed asks a node at its published addresses. If none responds, it returns the release that
+// the managed service has recorded.
+func describeListed(ctx context.Context, serviceCert []byte, n nodewire.NodeInfo) ServingNode {
+	var node ServingNode
 	found := AskNode(serviceCert, n, func(c *client.Client) (id string) {
-		id, version = askVersion(ctx, c)
-		return id
+		node = describe(ctx, c)
+		return node.ID
 	})
 	if found {
-		return version
+		return node
 	}
 	var data struct{ Release string }
 	_ = json.Unmarshal(n.NodeData, &data) // it may be anything
-	return data.Release
+	return ServingNode{ID: n.NodeID, Version: data.Release}
 }
 
 // AskNode calls ask with each published address of a node, until ask returns that node's ID. It reports
@@ -79,15 +85,20 @@ func AskNode(serviceCert []byte, n nodewire.NodeInfo, ask func(*client.Client) (
 	return false
 }
 
-// askVersion returns the ID and the version of the node at c, or "" for what it does not tell.
-func askVersion(ctx context.Context, c *client.Client) (id, version string) {
+// describe asks the node at c.
+func describe(ctx context.Context, c *client.Client) ServingNode {
 	var about nodewire.Version
-	if _, err := c.Get(ctx, "/node/version", &about); err != nil {
-		return "", ""
+	_, err := c.Get(ctx, "/node/version", &about)
+	if err != nil {
+		return ServingNode{}
 	}
 	var self nodewire.NodeInfo
-	if _, err := c.Get(ctx, "/node/network/nodes/self", &self); err != nil {
-		return "", about.CCFVersion
+	_, err = c.Get(ctx, "/node/network/nodes/self", &self)
+	if err != nil {
+		return ServingNode{Version: about.CCFVersion}
 	}
-	return self.NodeID, about.CCFVersion
+	var metrics nodewire.Metrics
+	_, _ = c.Get(ctx, "/node/metrics", &metrics) //nolint:errcheck // an interface may close this path
+	isBanned := metrics.Synod.AllowedToJoin != nil && !*metrics.Synod.AllowedToJoin
+	return ServingNode{ID: self.NodeID, Version: about.CCFVersion, IsBanned: isBanned}
 }

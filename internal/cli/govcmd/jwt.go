@@ -25,23 +25,29 @@ func NewJWT(env *command.Env) *cobra.Command {
 
 func newJWTAdd(env *command.Env) *cobra.Command {
 	var jwks, bundle string
+	var audiences []string
 	var refresh bool
 	c := propose.NewCommand(env, propose.Spec{
-		Use: "add ISSUER", Short: "Propose a token issuer, and vote for it",
+		Use: "add ISSUER --audience AUDIENCE", Short: "Propose a token issuer, and vote for it",
 		Long: `Proposes set_jwt_issuer: tokens whose keys are in the JWKS of --jwks are accepted
 where an endpoint's policy is jwt. A token's iss claim must be ISSUER, or what its
-key names as "issuer" in the JWKS.
+key names as "issuer" in the JWKS. Its aud claim must name an --audience: that is
+the ID under which the issuer knows your application.
 
 With --auto-refresh the primary fetches the keys from the OpenID provider at the
 URL ISSUER, at once and then every jwt.key_refresh_interval of its
 configuration. --ca-bundle names a CA bundle that set_ca_cert_bundle added to
 the service. It must contain the CA certificate of the provider's server, or the
 server's own certificate.`,
-		Example: "  synod jwt add https://login.example.com --jwks keys.json --as keys/member0 --as keys/member1\n" +
-			"  synod jwt add https://login.example.com --auto-refresh --ca-bundle login --as keys/member0 --as keys/member1",
+		Example: "  synod jwt add https://login.example.com --audience notes --jwks keys.json --as keys/member0 --as keys/member1\n" +
+			"  synod jwt add https://login.example.com --audience notes --auto-refresh --ca-bundle login --as keys/member0 --as keys/member1",
 		Args: cobra.ExactArgs(1),
 		Action: func(c *cobra.Command, a []string) (client.Action, string, error) {
-			act := map[string]any{"issuer": a[0], "auto_refresh": refresh}
+			if len(audiences) == 0 || slices.Contains(audiences, "") {
+				return client.Action{}, "", command.Usagef(c, "pass --audience with the claim aud of your application's tokens: "+
+					"otherwise the issuer's other applications could call the service as their users")
+			}
+			act := map[string]any{"issuer": a[0], "audiences": audiences, "auto_refresh": refresh}
 			if bundle != "" {
 				act["ca_cert_bundle_name"] = bundle
 			}
@@ -55,6 +61,7 @@ server's own certificate.`,
 			return client.Action{Name: "set_jwt_issuer", Args: act}, "issuer " + a[0] + " added", nil
 		},
 	})
+	c.Flags().StringArrayVar(&audiences, "audience", nil, "accept only tokens with this claim aud; may be repeated. With '*', the application must check the claim")
 	c.Flags().StringVar(&jwks, "jwks", "", "JSON Web Key Set of the issuer: a file, or JSON")
 	c.Flags().StringVar(&bundle, "ca-bundle", "", "name of a CA bundle that the service knows")
 	c.Flags().BoolVar(&refresh, "auto-refresh", false, "let the primary fetch the issuer's keys")

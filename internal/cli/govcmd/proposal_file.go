@@ -178,7 +178,7 @@ var knownArguments = map[string][]string{
 	"set_js_runtime_options": {
 		"max_heap_bytes", "max_stack_bytes", "max_execution_time_ms", "log_exception_details", "return_exception_details", "max_cached_interpreters",
 	},
-	"set_jwt_issuer": {"issuer", "auto_refresh", "ca_cert_bundle_name", "jwks"},
+	"set_jwt_issuer": {"issuer", "audiences", "auto_refresh", "ca_cert_bundle_name", "jwks"},
 }
 
 // checkArguments warns of unknown arguments, and refuses a chain that would register its CA.

@@ -172,7 +172,8 @@ func (s *survey) askService(parent context.Context) error {
 	s.read(ctx, "expiry", func(ctx context.Context) error { return s.readExpiry(ctx, network) })
 	s.read(ctx, "expiry of users", s.readEnding)
 	s.read(ctx, "firmware", s.readFirmware)
-	s.warnOfAdvisories(ctx)
+	s.read(ctx, "token issuers", s.readAudiences)
+	s.askNodes(ctx)
 	s.read(ctx, "keepers", s.readKeepers)
 	if err == nil && s.showsNews && s.report.Seats == nil { // the lines on seats say who can read
 		s.readReaders(ctx)

@@ -307,8 +307,9 @@ func (c *copier) script() error {
 func (c *copier) tokens() error {
 	var trust struct {
 		Issuers map[string]struct {
-			AutoRefresh bool    `json:"autoRefresh"`
-			CABundle    *string `json:"caCertBundleName"`
+			Audiences   []string `json:"audiences"`
+			AutoRefresh bool     `json:"autoRefresh"`
+			CABundle    *string  `json:"caCertBundleName"`
 		} `json:"issuers"`
 		Keys map[string][]struct {
 			PublicKey  string  `json:"publicKey"`
@@ -327,6 +328,9 @@ func (c *copier) tokens() error {
 	}
 	for issuer, meta := range trust.Issuers {
 		row := map[string]any{"auto_refresh": meta.AutoRefresh}
+		if meta.Audiences != nil {
+			row["audiences"] = meta.Audiences
+		}
 		if meta.CABundle != nil {
 			row["ca_cert_bundle_name"] = *meta.CABundle
 		}

@@ -27,6 +27,8 @@ type Cache struct {
 	token atomic.Pointer[verifiedToken]
 	share atomic.Pointer[tokenShare]
 
+	issuer atomic.Pointer[issuerRow]
+
 	message atomic.Pointer[verifiedMessage]
 }
 

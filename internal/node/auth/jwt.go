@@ -9,6 +9,8 @@ import (
 	"strconv"
 	"strings"
 	"unicode/utf8"
+
+	"synod/internal/store/tables"
 )
 
 // token is a JSON web token in compact form (RFC 7515, RFC 7519). Its signature is not
@@ -20,6 +22,7 @@ type token struct {
 
 	alg, kid string
 	iss      string
+	aud      tables.Audiences
 	tid      *string
 	exp      int64 // seconds since the epoch, last valid
 	nbf      *int64
@@ -127,6 +130,7 @@ func (t *token) readPayload() error {
 		return fmt.Errorf(prefix, err)
 	}
 	t.tid, _ = optionalString(fields, "tid") // outside Entra, it can have any type
+	_ = t.aud.UnmarshalJSON(fields["aud"])   // without the claim, the token names no audience
 	return nil
 }
 

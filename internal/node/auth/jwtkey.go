@@ -88,6 +88,10 @@ func (a *attempt) tryJWT() (*app.Caller, *refusal, error) {
 			a.cache.token.Store(&verifiedToken{text: text, token: t, key: key.PublicKey, row: row, keys: keys})
 		}
 		verified = true
+		audiences, err := a.audiencesOf(key.Issuer)
+		if err != nil {
+			return nil, nil, err
+		}
 		switch {
 		case t.nbf != nil && a.now+notBeforeLeeway < *t.nbf:
 			add("Current time %d is before token's Not Before (nbf) claim %d", a.now, *t.nbf)
@@ -95,6 +99,8 @@ func (a *attempt) tryJWT() (*app.Caller, *refusal, error) {
 			add("Current time %d is after token's Expiration Time (exp) claim %d", a.now, t.exp)
 		case !t.isOfIssuer(key):
 			issuers = append(issuers, cmp.Or(key.Constraint, key.Issuer))
+		case !audiences.Accepts(t.aud):
+			add("The token is for another service: ask its issuer for one whose aud is among %q", audiences)
 		default:
 			return &app.Caller{Policy: "jwt", JWT: &app.JWTIdentity{
 				KeyIssuer: key.Issuer, Header: t.header, Payload: t.payload,
@@ -117,6 +123,32 @@ func (t *token) isOfIssuer(key tables.JWTKey) bool {
 		return true
 	}
 	return issuerAllowed(t.iss, t.tid, cmp.Or(key.Constraint, key.Issuer))
+}
+
+// issuerRow is a row of JWTIssuers, and the audiences in it.
+type issuerRow struct {
+	row       []byte
+	audiences tables.Audiences
+}
+
+// audiencesOf returns those that members have set for an issuer. An issuer serves many applications, and
+// each of them could otherwise present its own users' tokens here.
+func (a *attempt) audiencesOf(issuer string) (tables.Audiences, error) {
+	row, present := a.tx.Get(tables.JWTIssuers, []byte(issuer))
+	if !present {
+		return nil, nil
+	}
+	known := a.cache.issuer.Load()
+	if known != nil && bytes.Equal(known.row, row) {
+		return known.audiences, nil
+	}
+	var settings tables.JWTIssuer
+	err := json.Unmarshal(row, &settings)
+	if err != nil {
+		return nil, fmt.Errorf("table %s key %q: %w", tables.JWTIssuers, issuer, err)
+	}
+	a.cache.issuer.Store(&issuerRow{row: row, audiences: settings.Audiences})
+	return settings.Audiences, nil
 }
 
 func (a *attempt) noteUnknownKey(t *token) {

@@ -9,8 +9,9 @@ import (
 
 // issuerJSON and keyJSON are token issuers and their keys in the API's format.
 type issuerJSON struct {
-	AutoRefresh      bool   `json:"autoRefresh"`
-	CACertBundleName string `json:"caCertBundleName,omitempty"`
+	Audiences        []string `json:"audiences,omitzero"`
+	AutoRefresh      bool     `json:"autoRefresh"`
+	CACertBundleName string   `json:"caCertBundleName,omitempty"`
 }
 
 type keyJSON struct {
@@ -31,7 +32,7 @@ func (g *gov) jwk(c *app.Context) error {
 	p := policyReader{tx: c.Tx()}
 	issuers := map[string]issuerJSON{}
 	for name, issuer := range rows[tables.JWTIssuer](&p, tables.JWTIssuers) {
-		issuers[name] = issuerJSON{issuer.AutoRefresh, issuer.CACertBundleName}
+		issuers[name] = issuerJSON{issuer.Audiences, issuer.AutoRefresh, issuer.CACertBundleName}
 	}
 	keys := map[string][]keyJSON{}
 	for kid, list := range rows[[]tables.JWTKey](&p, tables.JWTSigningKeys) {

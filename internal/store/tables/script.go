@@ -65,6 +65,9 @@ type InterpreterReuse struct {
 // JWTIssuer is one row of JWTIssuers
 // (CCF: include/ccf/service/tables/jwt.h).
 type JWTIssuer struct {
+	// only Synod: a token must name one of these in aud. nil leaves that check to the application, as in CCF.
+	Audiences Audiences `json:"audiences,omitzero"`
+
 	AutoRefresh      bool   `json:"auto_refresh,omitempty"`        // nodes fetch the keys regularly
 	CACertBundleName string `json:"ca_cert_bundle_name,omitempty"` // CA certificates that the fetch trusts
 }

@@ -89,9 +89,13 @@ test('one changed option leaves the others as they are', () => {
 
 test('an issuer that is asked for its keys gets its CA bundle first', () => {
   const issuer = 'https://login.example.com'
-  expect(fill('set_jwt_issuer', { issuer, roots: cert + cert }).actions).toEqual([
+  expect(fill('set_jwt_issuer', { issuer, roots: cert }).errors).toEqual({ audiences: 'Required.' })
+  expect(fill('set_jwt_issuer', { issuer, audiences: 'a\r\n\r\n b\n', roots: cert + cert }).actions).toEqual([
     { name: 'set_ca_cert_bundle', args: { name: issuer, cert_bundle: cert + cert } },
-    { name: 'set_jwt_issuer', args: { issuer, auto_refresh: true, ca_cert_bundle_name: issuer } },
+    {
+      name: 'set_jwt_issuer',
+      args: { issuer, audiences: ['a', 'b'], auto_refresh: true, ca_cert_bundle_name: issuer },
+    },
   ])
 })
 

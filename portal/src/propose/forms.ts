@@ -278,6 +278,13 @@ export const forms = {
     fields: [
       { kind: 'text', name: 'issuer', label: 'Issuer', hint: 'As in the claim iss, such as https://login.example.com' },
       {
+        kind: 'lines',
+        name: 'audiences',
+        label: 'Accepted audiences',
+        rows: 2,
+        hint: 'The claim aud of your application’s tokens, one on each line. With *, the application must check it',
+      },
+      {
         kind: 'choice',
         name: 'source',
         label: 'Signing keys',
@@ -309,11 +316,13 @@ export const forms = {
     start: () => ({ source: 'issuer' }),
     actions(r, typed) {
       const issuer = r.text('issuer')
-      if (!fetched(typed)) return [{ name: 'set_jwt_issuer', args: { issuer, jwks: r.required('keys', keySetIn) } }]
+      const audiences = r.required('audiences', text => text.trim().split(/\s*\n\s*/))
+      if (!fetched(typed))
+        return [{ name: 'set_jwt_issuer', args: { issuer, audiences, jwks: r.required('keys', keySetIn) } }]
       const cert_bundle = r.required('roots', text => certificatesIn(text).join(''))
       return [
         { name: 'set_ca_cert_bundle', args: { name: issuer, cert_bundle } },
-        { name: 'set_jwt_issuer', args: { issuer, auto_refresh: true, ca_cert_bundle_name: issuer } },
+        { name: 'set_jwt_issuer', args: { issuer, audiences, auto_refresh: true, ca_cert_bundle_name: issuer } },
       ]
     },
   },

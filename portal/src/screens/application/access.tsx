@@ -34,7 +34,7 @@ import { removeUser, usersWithKeyOf } from '../../user_keys'
 import { ReplaceUserKey } from './replace_user_key'
 
 interface JWK {
-  issuers?: Record<string, { autoRefresh: boolean; caCertBundleName?: string }>
+  issuers?: Record<string, { audiences?: string[]; autoRefresh: boolean; caCertBundleName?: string }>
   keys?: Record<string, { issuer: string; constraint?: string }[]>
   caCertBundles?: Record<string, string>
 }
@@ -193,7 +193,13 @@ export function Access({ n, ledgerUsers }: PageProps & { ledgerUsers: ReactNode 
                     <div className="small muted">
                       {count(keys, 'key')}
                       {i.autoRefresh ? ', fetched by the primary' : ', set by proposal'}
+                      {i.audiences && `, for ${plain(i.audiences.join(', '))}`}
                     </div>
+                    {!i.audiences && !ledger && (
+                      <div className="small error">
+                        Its tokens for other applications count too. Add the issuer again, with an audience.
+                      </div>
+                    )}
                   </div>
                   <VoterButton
                     kind="quiet"
@@ -286,6 +292,9 @@ function TokenVerdict({ token, jwk }: { token: string; jwk?: JWK }) {
     reasons.push(`not valid before ${dateTime(claims.nbf * 1000)}`)
   if (keys.length && !keys.some(k => (k.constraint || k.issuer) === claims.iss))
     reasons.push(`the key belongs to another issuer than “${plain(String(claims.iss))}”`)
+  const named = ['*', claims.aud].flat()
+  const isMeant = (issuer: string): boolean => jwk?.issuers?.[issuer]?.audiences?.some(a => named.includes(a)) ?? true
+  if (keys.length && !keys.some(k => isMeant(k.issuer))) reasons.push('its audience is another service')
   return (
     <>
       {reasons.length ? (

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"synod/internal/base/hint"
 	"synod/internal/base/oldest"
 	"synod/internal/cli/command"
 )
@@ -12,10 +13,15 @@ import (
 // versionsTimeout is short, because members often cannot reach the nodes behind a load balancer.
 const versionsTimeout = time.Second
 
-// warnOfAdvisories names the nodes whose release has a known vulnerability.
-func (s *survey) warnOfAdvisories(ctx context.Context) {
+// askNodes names the nodes whose release has a known vulnerability, and those that members have banned without retiring them.
+func (s *survey) askNodes(ctx context.Context) {
 	var affected []string
 	for _, n := range command.ServingNodes(ctx, s.client, versionsTimeout) {
+		if n.IsBanned {
+			warning := "the join policy no longer allows the code or the firmware of node " + command.ShortID(n.ID) + ", but that node gets each new secret"
+			s.warn("%s", warning)
+			s.offer(warning, "proposal create --action remove_node --arg "+hint.Quote("node_id="+n.ID)+" --vote", "remove_node")
+		}
 		if oldest.HasAdvisory(n.Version) {
 			affected = append(affected, n.Name+" runs "+n.Version)
 		}
