@@ -188,7 +188,7 @@ func (h *handover) move(ctx context.Context, old, next *x509.Certificate, rights
 	var waits *propose.Undecided
 	h.proposal, waits, err = propose.DecideTogether(ctx, h.cmd, h.service, h.voters, body)
 	if waits != nil {
-		return waits
+		return waits.ByID() // the other members lack the user's key
 	}
 	return err
 }

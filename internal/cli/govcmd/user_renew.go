@@ -22,8 +22,8 @@ import (
 const handoverHelp = `
 
 The user keeps its ID and its data, so an application finds all that it has
-stored. In a ledger, the new certificate gets the old one's roles. The old
-certificate loses its access.
+stored. In a ledger, the new certificate gets the old one's roles, but is another
+writer. The old certificate loses its access.
 
 In a ledger, an administrator with a valid certificate decides this alone.
 Otherwise members vote. Exit code 6: votes of other members are missing.`

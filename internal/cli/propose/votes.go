@@ -43,6 +43,11 @@ func (e *Undecided) Error() string {
 	return fmt.Sprintf("the proposal needs more votes (missing: %s): %s", strings.Join(missing, ", "), step)
 }
 
+// ByID returns an error that tells the other members to vote by the proposal's ID.
+func (e *Undecided) ByID() *Undecided {
+	return &Undecided{id: e.id, voted: e.voted, tally: e.tally}
+}
+
 // ProposalID lets command.Fail shorten the ID on a terminal.
 func (e *Undecided) ProposalID() string { return e.id }
 
