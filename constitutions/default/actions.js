@@ -272,13 +272,13 @@ const actions = new Map();
   }
 
   // followShare issues shares if that of an active member has changed. An earlier share must open no later data.
-  // A service that is not open, or has too few active holders, issues them when that changes.
+  // That needs a rekey, and so enough active holders. A first share can wait until there are enough, or the service opens.
   function followShare(earlier, present) {
     if (earlier === present || !isOpen()) return;
     const most = Math.max(participants().filter(isActive).length, Math.min(recoveryMembers(), 1));
-    if (most < serviceConfig().recovery_threshold) return;
-    if (earlier === undefined) ccf.node.triggerRecoverySharesRefresh();
-    else ccf.node.triggerLedgerRekey();
+    const isEnough = most >= serviceConfig().recovery_threshold;
+    if (isEnough) return earlier === undefined ? ccf.node.triggerRecoverySharesRefresh() : ccf.node.triggerLedgerRekey();
+    if (earlier !== undefined) throw new Error("Too few active members would hold a share: first give another one a share, or lower the threshold");
   }
 
   // keepEnoughHolders throws if a member who has lost its share leaves too few.

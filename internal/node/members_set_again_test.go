@@ -56,6 +56,43 @@ func TestMemberWhoIsSetAgainKeepsItsVote(t *testing.T) {
 	g.wantNoFindings(t)
 }
 
+// Without a rekey, the next holder would get a share of the same secret, which the lost share still opens.
+func TestNoShareGoesWithoutARekey(t *testing.T) {
+	tier.Check(t)
+	t.Parallel()
+	g := foundAlone(t, constitutions.Default(), false)
+	refuses := func(actions ...client.Action) {
+		t.Helper()
+		_, err := g.propose(actions...)
+		if err == nil || !strings.Contains(err.Error(), "Too few active members would hold a share") {
+			t.Fatalf("got %v, want a refusal", err)
+		}
+	}
+	g.open()
+	g.pass(g.withoutShare(1))
+	g.activate(1)
+	refuses(g.withoutShare(0), g.admission(1))
+
+	g.pass(g.admission(1), g.admission(2))
+	g.wantThreshold(2)
+	refuses(g.withoutShare(1)) // the third holder is not active yet
+
+	g.activate(2)
+	g.pass(g.withoutShare(1))
+	g.record(2, "after the loss of the share")
+	succeeds(t, g.stop())
+	keys := shareKeys()
+	reach := realReach(t, g.ledgerEntries(t), keys[:2])
+	if reach == wholeLedger {
+		t.Error("the lost share helps to open the whole ledger")
+	}
+	g.wantNoFindings(t)
+}
+
+func (g growing) withoutShare(i int) client.Action {
+	return client.Action{Name: "set_member", Args: object{"cert": g.all[i].CertPEM}}
+}
+
 // TestMembersWhoAreAllSetAgainCanBecomeActive: under CCF's rules, a proposal that sets all members once more, say with other data,
 // makes all of them acknowledge the service again. The first to do so finds fewer than the
 // recovery threshold, and must become active all the same: nobody else can.
