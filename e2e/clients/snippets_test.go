@@ -37,7 +37,7 @@ func TestPortalSnippets(t *testing.T) {
 	for _, args := range [][]string{
 		{"app", "deploy", echoApp(t)},
 		{"user", "add", "user0_cert.pem"},
-		{"jwt", "add", harness.Issuer, "--jwks", harness.WriteJSON(t, filepath.Join(dir, "keys.json"), harness.IssuerKeys())},
+		{"jwt", "add", harness.Issuer, "--audience", "echo", "--jwks", harness.WriteJSON(t, filepath.Join(dir, "keys.json"), harness.IssuerKeys())},
 	} {
 		harness.In(dir).Run(t, synod, append(args, "--as", network.Member, "--url", network.URL, "--service-cert", network.Cert)...)
 	}
@@ -146,7 +146,7 @@ func (s snippet) cmd(t *testing.T) *exec.Cmd {
 	testkit.NoError(t, os.RemoveAll(filepath.Join(s.dir, "state.json")))
 	cmd := exec.CommandContext(t.Context(), s.command[0], s.command[1:]...)
 	cmd.Dir = s.dir
-	cmd.Env = append(os.Environ(), "TOKEN="+token(t, "alice"), compiledVerifier,
+	cmd.Env = append(os.Environ(), "TOKEN="+harness.Token(t, object{"sub": "alice", "aud": "echo"}), compiledVerifier,
 		"PATH="+testkit.Repo("bin")+string(filepath.ListSeparator)+os.Getenv("PATH"))
 	return cmd
 }
