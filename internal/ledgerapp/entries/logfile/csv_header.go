@@ -77,8 +77,14 @@ func (t *table) skipToTable() error {
 	if t.Columns != nil {
 		last++
 	}
+	marks := 0
 	for t.line <= last && t.end == nil { // a title is no CSV, so its quotation marks need not be closed
 		_, t.end = t.collect(lineEnd, t.countLines)
+		marks += bytes.Count(t.record.Raw, []byte(`"`))
+	}
+	// The last line of a name can be only its closing mark. Then the lines have an even number of marks.
+	if t.Columns != nil && t.end == nil && marks%2 == 1 && t.endsInCell(t.record.Raw) {
+		return formatError(t.HeaderLine, "%w, so the header goes on below it: pass its last line as --header-line", errOpenQuote)
 	}
 	if t.has(1) && len(t.ahead[0].Text) == len("sep=;") && bytes.HasPrefix(t.ahead[0].Text, []byte("sep=")) {
 		t.quoting.separators = cmp.Or(t.Separator, string(t.ahead[0].Text[len("sep="):]))
@@ -96,6 +102,15 @@ func (t *table) skipToTable() error {
 		return formatError(t.ahead[0].Line, "it is JSON, not CSV: pass --format jsonl or --format json-array")
 	}
 	return nil
+}
+
+// endsInCell reports whether a line ends within quotation marks.
+func (t *table) endsInCell(line []byte) bool {
+	q := t.quoting
+	for _, c := range bytes.TrimPrefix(line, []byte(mark)) {
+		q.step(c)
+	}
+	return q.open
 }
 
 // findHeader returns the index in t.ahead of the first row that has several names, and as many cells as the next one.

@@ -192,6 +192,12 @@ func TestOptionsReadWhatAFileDoesNotSay(t *testing.T) {
 		{Options{Format: CSV, Table: Table{HeaderLine: 3}}, "Title\n", "line 3: the text ends before the header that --header-line names"},
 		{Options{Format: CSV, Table: Table{HeaderLine: 2}}, "Title\na,b\n", "<nil>"},
 		{Options{Format: CSV, Table: Table{HeaderLine: 1}}, "a,b\n\nx,y\n", `3={"a":"x","b":"y"}|<nil>`},
+		{
+			Options{Format: CSV, Table: Table{HeaderLine: 1, Columns: []string{"a", "b"}}}, "\"Unit\nprice\",Count\n5,2\n",
+			"line 1: a quotation mark is not closed, so the header goes on below it: pass its last line as --header-line",
+		},
+		{Options{Format: CSV, Table: Table{HeaderLine: 2, Columns: []string{"a", "b"}}}, "\"Unit\nprice\",Count\n5,2\n", `3={"a":"5","b":"2"}|<nil>`},
+		{Options{Format: CSV, Table: Table{HeaderLine: 2, Columns: []string{"a", "b"}}}, "\"Price\r\n\",Count\r\n5,2\r\n", `3={"a":"5","b":"2"}|<nil>`},
 		{Options{Format: CSV}, "a,b\r\nx,y\r\n", `2={"a":"x","b":"y"}|<nil>`},
 		{Options{Format: CSV}, "a, b\nx, y\n", `2={"a":"x","b":"y"}|<nil>`},
 		{Options{Format: CSV}, "a, b\n\nx,1\n", `3={"a":"x","b":"1"}|<nil>`},
