@@ -12,9 +12,10 @@ import (
 // so a sign refuses the file. Table.HeaderLine and Table.Columns leave no doubt.
 
 var (
-	// data matches a number, an amount, a date, a time, an address of mail and a URL.
+	// data matches a number, an amount, a date, a time, an address of mail, a URL, a UUID, true and false.
 	data = regexp.MustCompile(`^[-+(]?(\p{Sc}\s*|[A-Z]{3} )?[-+]?[.,]?\d[-+\d.,:/'’\pZ)eETZ%]*(\p{Sc}|[A-Z]{3})?$` +
-		`|^(\d\d?[-. ]+\pL{3,9}|\pL{3} \d\d?)[-., ]+\d{2,4}\b|^\S+@\S+\.\S+$|^\w+://`)
+		`|^(\d\d?[-. ]+\pL{3,9}|\pL{3} \d\d?)[-., ]+\d{2,4}\b|^\S+@\S+\.\S+$|^\w+://` +
+		`|^\d{1,4}[-./]\d\d?[-./]\d{1,4}\b|^\d\d?:\d\d\b|(?i:^[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12}$|^(true|false)$)`)
 	year   = regexp.MustCompile(`^(19|20)\d\d$`)
 	digits = regexp.MustCompile(`\d+`)
 	unit   = regexp.MustCompile(`^(\(\D.*\)|\[[^\d"{[].*\])?$`)
