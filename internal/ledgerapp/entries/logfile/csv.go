@@ -115,8 +115,11 @@ func (t *table) readRow() error {
 // openQuote ends a growing text within a quoted cell. If the cell has taken in a line like the row before it, the
 // mark is probably stray, and all later rows would wait for ever.
 func (t *table) openQuote() error {
-	_, rest, _ := bytes.Cut(bytes.ReplaceAll(t.record.Raw, []byte("\r"), []byte("\n")), []byte("\n"))
+	first, rest, _ := bytes.Cut(bytes.ReplaceAll(t.record.Raw, []byte("\r"), []byte("\n")), []byte("\n"))
 	counts := t.countSeparators(t.previous)
+	if t.previous == nil { // the first row can be compared only with itself
+		counts = t.countSeparators(bytes.ReplaceAll(first, []byte(`"`), nil))
+	}
 	for line := range bytes.Lines(rest) {
 		if bytes.HasSuffix(line, []byte("\n")) && fitting(counts, t.countSeparators(line)) != "" {
 			return formatError(t.record.Line, "%w, and takes in the rows below it: close or remove it", errOpenQuote)

@@ -160,6 +160,7 @@ func TestBadAndUnfinishedRecordsAreNamed(t *testing.T) {
 		{CSV, true, "Report\nwho;paid\n", "--header-line 1 or --header-line 2"},
 		{CSV, true, "said\n" + strings.Repeat("x\n", 2*titleMax) + "a;b\n", "--header-line 1 or --header-line 22"},
 		{CSV, false, "a\n\"1\n2\n", "line 2: a quotation mark is not closed"},
+		{CSV, false, "\"a,b\n1,2\n", "line 1: a quotation mark is not closed, and takes in the rows below it"},
 		{CSV, true, "a\r1\r\"2", `2={"a":"1"}|3!a quotation mark is not closed`},
 		{CSV, false, "a,b\n1,\"x\r\ny\nz\r\"\r\n", `2={"a":"1","b":"x\r\ny\nz\r"}|<nil>`},
 		{CSV, false, "a,b\n1,\"x\"y\n", "2!cell 2 has text after its closing quotation mark:"},
