@@ -121,7 +121,12 @@ func decodeStrictly(key string, raw json.RawMessage, into any) error {
 	if len(unknown) > 0 {
 		return fmt.Errorf("%s: %s", key, unknown[0].Message)
 	}
-	if err := errors.Join(err, json.Unmarshal(raw, into)); err != nil {
+	err = errors.Join(err, textfile.Unmarshal(raw, into))
+	wrong, isWrongValue := errors.AsType[*textfile.ValueError](err)
+	if isWrongValue {
+		return fmt.Errorf("%s: %s", key, wrong.Message)
+	}
+	if err != nil {
 		return fmt.Errorf("%s: %w", key, err)
 	}
 	return nil
