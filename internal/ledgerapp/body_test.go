@@ -93,6 +93,8 @@ func TestFieldsThatWouldBeDroppedAreRefused(t *testing.T) {
 	for _, c := range [][3]string{
 		{"", `{"contents":"payment","amount":4711,"to":"bob"}`, `the field "amount"`},
 		{"&waitForCommit=true", `{"log":{"level":1},"contents":"x"}`, `the field "log"`},
+		{"", `{"contents":"x","transactionId":"PAY-4711"}`, `the field "transactionId"`},
+		{"", `{"contents":"x","transactionId":4711}`, `the field "transactionId"`},
 		{"", `{"contents":"x","":2}`, `the field ""`},
 		{"", `{"contents":"x","` + strings.Repeat("n", 9000) + `":3}`, `"` + strings.Repeat("n", 40) + `"`},
 		{"", inUTF16(`{"contents":"x","host":"a"}`), `the field "host"`},
