@@ -78,10 +78,11 @@ func Check(ctx context.Context, env *command.Env, cl *client.Client, address str
 	if err := Report(env, checked.Result); err != nil {
 		return nil, err
 	}
-	if !checked.CodeCompared && !want.Policy.NamesCode() && activation.ClaimsHardware(ctx, cl) {
-		if checked.Saved != nil || want.Charter != nil { // a founder would believe in hardware, and let the host choose the code
-			return nil, hint.Add(command.Unverified(errors.New(codeNotNamed)), nameTheCode)
-		}
+	lacksCode := !checked.CodeCompared && !want.Policy.NamesCode()
+	if lacksCode && checked.FoundedOnHardware { // a founder would believe in hardware, and let the host choose the code
+		return nil, hint.Add(command.Unverified(errors.New(codeNotNamed)), nameTheCode)
+	}
+	if lacksCode && activation.ClaimsHardware(ctx, cl) {
 		command.Warn(env, "%s: %s", codeNotNamed, nameTheCode)
 	}
 	fmt.Fprintln(env.Stderr, checked.Verdict)

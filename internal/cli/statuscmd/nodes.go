@@ -8,6 +8,7 @@ import (
 	"synod/internal/base/hint"
 	"synod/internal/base/oldest"
 	"synod/internal/cli/command"
+	"synod/internal/consortium/todo"
 )
 
 // versionsTimeout is short, because members often cannot reach the nodes behind a load balancer.
@@ -20,7 +21,10 @@ func (s *survey) askNodes(ctx context.Context) {
 		if n.IsBanned {
 			warning := "the join policy no longer allows the code or the firmware of node " + command.ShortID(n.ID) + ", but that node gets each new secret"
 			s.warn("%s", warning)
-			s.offer(warning, "proposal create --action remove_node --arg "+hint.Quote("node_id="+n.ID)+" --vote", "remove_node")
+			s.remedies = append(s.remedies, todo.Remedy{
+				Warning: warning, Then: "Add a node that the policy allows, and only then retire this one",
+				Command: "proposal create --action remove_node --arg " + hint.Quote("node_id="+n.ID) + " --vote", Actions: []string{"remove_node"},
+			})
 		}
 		if oldest.HasAdvisory(n.Version) {
 			affected = append(affected, n.Name+" runs "+n.Version)

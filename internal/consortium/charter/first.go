@@ -17,6 +17,7 @@ func (c *check) compareFirst() error {
 		c.differs(StagePresent, FieldStatement, "the service has none, like those of 0.1.0, 0.2.0 and CCF, so nothing shows how it was founded")
 		return nil
 	}
+	c.result.FoundedOnHardware = row.Evidence.OnHardware()
 	statement, err := founding.Parse(row.Statement)
 	if err != nil {
 		return err

@@ -76,6 +76,8 @@ type Result struct {
 	Hardware bool `json:"hardware"`
 	// CodeCompared reports whether there was a charter with code to compare the nodes with.
 	CodeCompared bool `json:"-"`
+	// FoundedOnHardware is the word of the founding statement that was compared with a charter.
+	FoundedOnHardware bool `json:"-"`
 	// Founders has the members that the charter names, if there was one.
 	Founders []synod.MemberID `json:"-"`
 	// Sealing says whether the service will allow sealed resume when it opens, for readers.Record.ExpectSealing.
