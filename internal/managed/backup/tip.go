@@ -62,15 +62,16 @@ func Furthest(ctx context.Context, dirs []string) (best int, keep []bool, tips [
 // a gap stays too, unless another one has everything up to there.
 func FurthestTip(all []Reach) (best int, keep []bool) {
 	best = -1
+	var chosen Reach
 	for i, r := range all {
-		if r.Tip.SeqNo > 0 && (best < 0 || r.isBetterThan(all[best])) {
-			best = i
+		if r.Tip.SeqNo > 0 && (best < 0 || r.isBetterThan(chosen)) {
+			best, chosen = i, r
 		}
 	}
 	for _, r := range all {
 		covers := func(other Reach) bool { return !other.Damaged && other.First == 1 && other.Tip.SeqNo+1 >= r.First }
 		hasOnlyCopy := r.Gap && !slices.ContainsFunc(all, covers)
-		keep = append(keep, r.Damaged || hasOnlyCopy || best >= 0 && all[best].Damaged && r.Tip.SeqNo > 0)
+		keep = append(keep, r.Damaged || hasOnlyCopy || chosen.Damaged && r.Tip.SeqNo > 0)
 	}
 	return best, keep
 }

@@ -65,7 +65,7 @@ func (k *snapshotClock) due(now time.Time, recorded, committed synod.SeqNo, lead
 // does not begin a new interval.
 func (s *FileServer) RunSnapshotClock(ctx context.Context) error {
 	cfg := &s.Config.Snapshots
-	clock := snapshotClock{interval: cfg.TimeInterval, countMin: synod.SeqNo(cfg.TxCountMin), at: time.Now()}
+	clock := snapshotClock{interval: cfg.TimeInterval, countMin: synod.SeqNo(cfg.TxCountMin), at: time.Now()} //nolint:gosec // the configuration allows no negative count
 	s.State.Watch(ctx, cfg.TimeInterval, func() {
 		if !clock.due(time.Now(), recordedSnapshot(s.Store), s.Replica.Committed().SeqNo, s.Replica.Role().Leading) {
 			return

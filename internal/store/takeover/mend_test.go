@@ -37,7 +37,9 @@ func changeEntry(t *testing.T, dir, name string, last bool) {
 	content := contentOf(dir, name)
 	at := int64(chunkHeader)
 	n, _ := ledger.ParseName(name)
-	for e := range (ledger.Excerpt{Count: 1}).Read(bytes.NewReader(content), int64(len(content)), n.Start) {
+	entries := ledger.Excerpt{Count: 1}.Read(bytes.NewReader(content), int64(len(content)), n.Start)
+	for e, err := range entries {
+		testkit.NoError(t, err)
 		if last {
 			at = e.Offset
 		}

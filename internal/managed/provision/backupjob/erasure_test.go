@@ -233,7 +233,7 @@ func TestStoreThatMayHideObjectsConcernsOnlyItsUsers(t *testing.T) {
 				w.WriteHeader(tt.versions)
 				return
 			}
-			io.WriteString(w, "<ListBucketResult></ListBucketResult>")
+			_, _ = io.WriteString(w, "<ListBucketResult></ListBucketResult>")
 		}))
 		t.Cleanup(bucket.Close)
 		g := newRig(t, model.BackupPolicy{Target: tt.target})
