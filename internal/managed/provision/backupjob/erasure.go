@@ -171,20 +171,43 @@ func (r *Runner) ownerOf(ctx context.Context, n model.Network) (backup.Owner, er
 	if slices.ContainsFunc(networks, isSource) {
 		source = ""
 	}
+	deleted, err := r.deletedNetworks(ctx)
+	if err != nil {
+		return backup.Owner{}, err
+	}
+	// The deleted network may have had a recovery after the restored backup. The restored ledger lacks that service.
+	isAbandoned := func(m *backup.Manifest) bool {
+		key := model.ServiceKey(m.Service)
+		return !n.Status.HasHad(key) && slices.ContainsFunc(deleted, func(d model.Deleted) bool {
+			return d.Status.HasHad(key) && slices.ContainsFunc(d.Status.OwnServices(), n.Status.HasHad)
+		})
+	}
 	return backup.Owner{
 		Network: n.ID.ResourceID(),
 		Named: func(name string) bool {
 			network := parseName(name).network
 			return strings.EqualFold(network, n.ID.Name) || source != "" && strings.EqualFold(network, source)
 		},
-		Has: func(m *backup.Manifest) bool { return m.Service == "" || n.Status.HasHad(model.ServiceKey(m.Service)) },
+		Has: func(m *backup.Manifest) bool {
+			return m.Service == "" || n.Status.HasHad(model.ServiceKey(m.Service)) || isAbandoned(m)
+		},
 		Shared: func(m *backup.Manifest) synod.SeqNo {
 			if m == nil {
 				return synod.SeqNo(n.Status.SharedUpTo(""))
 			}
+			if isAbandoned(m) {
+				return 1 // only the first entry is known to be in both ledgers
+			}
 			return synod.SeqNo(n.Status.SharedUpTo(model.ServiceKey(m.Service)))
 		},
 	}, nil
+}
+
+func (r *Runner) deletedNetworks(ctx context.Context) ([]model.Deleted, error) {
+	if r.o.Deleted == nil {
+		return nil, nil
+	}
+	return r.o.Deleted(ctx)
 }
 
 // unsearched names what the server knows to have had the network's data, and does not search.

@@ -244,3 +244,25 @@ func TestStoreThatMayHideObjectsConcernsOnlyItsUsers(t *testing.T) {
 		}
 	}
 }
+
+// The deleted network had a recovery after the backup from which it came back.
+func TestLaterBackupOfADeletedNetworkBlocksTheErasureOfItsSuccessor(t *testing.T) {
+	t.Parallel()
+	g := newRig(t, model.BackupPolicy{})
+	later := g.backUp()
+	restored := model.Identity{Certificate: g.newService(), From: g.now, KeptUpTo: 3}
+	deleted := model.Deleted{Network: g.n}
+	g.r.o.Deleted = func(context.Context) ([]model.Deleted, error) { return []model.Deleted{deleted}, nil }
+	g.n.Status.ServiceCertificate = g.newService()
+	g.n.Status.PreviousIdentities = []model.Identity{restored}
+	g.n.Status.Retention = &model.Retention{Horizon: 5, Erased: 5}
+	if got := g.erasedNow(); got != "Erased" {
+		t.Errorf("got %s, although the networks share only their name", got)
+	}
+
+	deleted.Status.PreviousIdentities = []model.Identity{restored}
+	got := g.erasedNow()
+	if c := g.n.Condition(model.ConditionHistoryErased); got != "InBackup" || !strings.Contains(c.Message, later.Name) {
+		t.Errorf("got %+v, want it to name %s", c, later.Name)
+	}
+}
