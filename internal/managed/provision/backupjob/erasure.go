@@ -234,7 +234,11 @@ func (r *Runner) unsearched(ctx context.Context, n model.Network, stores []searc
 	if slices.ContainsFunc(networks, isCopy) {
 		notes = append(notes, "other networks that were restored from its backups")
 	}
-	return notes, nil
+	deleted, err := r.deletedNetworks(ctx)
+	if slices.ContainsFunc(deleted, func(d model.Deleted) bool { return isCopy(d.Network) }) {
+		notes = append(notes, "the backups of deleted networks that were restored from its backups")
+	}
+	return notes, err
 }
 
 func (r *Runner) hasUsedOtherStores(ctx context.Context, n model.Network, stores []searched) (bool, error) {

@@ -266,3 +266,16 @@ func TestLaterBackupOfADeletedNetworkBlocksTheErasureOfItsSuccessor(t *testing.T
 		t.Errorf("got %+v, want it to name %s", c, later.Name)
 	}
 }
+
+func TestErasureStillMentionsACopyAfterItsDeletion(t *testing.T) {
+	t.Parallel()
+	g := newRig(t, model.BackupPolicy{})
+	var deleted model.Deleted
+	deleted.Status = model.Status{ServiceCertificate: g.newService(), Inherited: g.n.Status.OwnServices()}
+	g.r.o.Deleted = func(context.Context) ([]model.Deleted, error) { return []model.Deleted{deleted}, nil }
+	g.n.Status.Retention = &model.Retention{Horizon: 5, Erased: 5}
+	g.erasedNow()
+	if c := g.n.Condition(model.ConditionHistoryErased); !strings.Contains(c.Message, "Not checked: the backups of deleted networks") {
+		t.Errorf("got %+v, although the copy has left a final backup", c)
+	}
+}
