@@ -10,11 +10,13 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/johannesboyne/gofakes3"
 	"github.com/johannesboyne/gofakes3/backend/s3mem"
 
 	"synod"
+	"synod/internal/crypto/identity"
 	"synod/internal/lab/testkit"
 	"synod/internal/store/ledger"
 	"synod/internal/store/ledger/ledgertest"
@@ -177,6 +179,18 @@ func TestBackupOfPrunedFilesFailsWithoutTheirSnapshot(t *testing.T) {
 }
 
 // On hardware, a node refuses a snapshot from before the last recovery, and a pruned ledger cannot stand in for it.
+func TestContinuousBackupOfAPrunedLedgerWaitsForItsRecovery(t *testing.T) {
+	t.Parallel()
+	n := newPruningNode(t)
+	n.prune(100)
+	n.about.Service = testkit.Must(identity.NewMember("service", "", time.Now())).CertPEM
+	n.about.Recovering = true
+	_, err := Append(t.Context(), newMemory(), "live", n, n.about)
+	if !errors.Is(err, ErrNothing) {
+		t.Errorf("got %v, although the previous service has rightly signed the snapshot", err)
+	}
+}
+
 func TestPrunedBackupGetsASnapshotFromAfterTheLastRecovery(t *testing.T) {
 	t.Parallel()
 	n, st := newPruningNode(t), newMemory()
