@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"synod/internal/lab/testkit"
 	"synod/internal/managed/model"
 )
 
@@ -145,6 +146,7 @@ func TestBackupRestoresUnlessDamaged(t *testing.T) {
 		}
 	})
 	t.Run("under the old name", func(t *testing.T) {
+		testkit.NoError(t, os.RemoveAll(filepath.Join(w.dir, "networks", "bank", "replaced"))) // kept disks stop a deletion
 		w.succeed(w.change("bank", model.KindDelete, func(d *model.Desired) { d.Deleted = true }), time.Minute)
 		w.succeed(w.restore("bank", made.Share, desired(1, m)), time.Minute)
 		balance("bank", "7")

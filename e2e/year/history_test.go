@@ -244,6 +244,9 @@ func (w *world) restoreTo(name string, chosenAt time.Time) {
 // deleteNetwork deletes the network while clients write, and restores it from its final backup. No write may be lost.
 func (w *world) deleteNetwork() {
 	w.awaitUpgrade()
+	for _, kept := range []string{"replaced", "unread"} { // the disks that earlier events have left stop a deletion
+		testkit.NoError(w.t, os.RemoveAll(w.networkFile(kept)))
+	}
 	var deleted struct{ FinalBackup struct{ Share string } }
 	testkit.NoError(w.t, json.Unmarshal([]byte(w.must("network", "delete", network, "--yes", "-o", "json")), &deleted))
 	w.require(lostWrite, w.observer.CheckHistory(w.t.Context(), observer.InBackups))

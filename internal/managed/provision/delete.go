@@ -35,6 +35,12 @@ func (w *worker) keepFinalBackup(ctx context.Context) error {
 	if w.op == nil || w.op.Kind != model.KindDelete {
 		return w.changeDesired(ctx, func(d *model.Desired) { d.Deleted = false })
 	}
+	if w.seen.KeptReason != "" { // they may have the only copy of transactions, and would go with the network's directory
+		return w.abandonDeletion(ctx, fmt.Sprintf("Nothing was deleted, because the final backup cannot include kept disks: %s. "+
+			"Move that directory out of the data directory, and delete the network again. "+
+			"To destroy those disks too, delete the network without a final backup (synod network delete %s --skip-final-backup).",
+			w.seen.KeptMessage, w.id.Name))
+	}
 	n, op := w.net, *w.op
 	var err error
 	state := "Nothing was deleted."
@@ -60,14 +66,18 @@ func (w *worker) keepFinalBackup(ctx context.Context) error {
 		return err
 	}
 	w.m.backups.DropFinal(ctx, n, op)
-	failure := &model.Error{Code: model.CodeFinalBackupFailed, Message: fmt.Sprintf(
+	return w.abandonDeletion(ctx, fmt.Sprintf(
 		"The final backup failed: %s. %s Mend that, or delete the network without a final backup (synod network delete %s --skip-final-backup).",
-		strings.TrimSuffix(err.Error(), "."), state, w.id.Name)}
-	err = w.changeDesired(ctx, func(d *model.Desired) { d.Deleted = false })
+		strings.TrimSuffix(err.Error(), "."), state, w.id.Name))
+}
+
+// abandonDeletion keeps the network, and returns the error that ends its deletion.
+func (w *worker) abandonDeletion(ctx context.Context, message string) error {
+	err := w.changeDesired(ctx, func(d *model.Desired) { d.Deleted = false })
 	if err != nil {
 		return err
 	}
-	return failure
+	return &model.Error{Code: model.CodeFinalBackupFailed, Message: message}
 }
 
 // errDeletionAbandoned ends a deletion that a stopped server had given up, but not yet recorded as failed.

@@ -36,6 +36,8 @@ type fakeDriver struct {
 	explained int  // calls of Explain
 	earlier   bool // a deleted network has left disks
 
+	kept string // the reason why this network has kept disks
+
 	driver.Driver // what is not used here
 
 	mu      sync.Mutex
@@ -124,6 +126,9 @@ func (d *fakeDriver) Progress(context.Context, string, int) (progress.Status, bo
 func (d *fakeDriver) KeptDisks(_ context.Context, _ string, startedEmpty bool) (reason, message string, err error) {
 	if d.earlier && startedEmpty {
 		return model.ReasonStartedEmpty, "bank-0", nil
+	}
+	if d.kept != "" {
+		return d.kept, "they are in networks/net1/aside", nil
 	}
 	return "", "", nil
 }

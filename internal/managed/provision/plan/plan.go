@@ -101,7 +101,8 @@ func nodeStep(kind StepKind, n NodeView, reason, message string) Step {
 func (p *planner) planTakeDown() {
 	// Members get their recovery shares at the opening, so nobody could restore an earlier backup.
 	mayHaveData := len(p.o.Nodes) > 0 && !p.o.Fresh && p.o.Service.Status != tables.ServiceOpening
-	if p.o.OwesFinalBackup && mayHaveData {
+	hasKeptDisks := p.o.KeptReason != "" // the step then ends the deletion, also if no node is left
+	if p.o.OwesFinalBackup && (mayHaveData || hasKeptDisks) {
 		p.add(Step{Kind: StepFinalBackup, Ordinal: -1, Reason: "Deleted"})
 		return
 	}
