@@ -32,11 +32,18 @@ type Disks struct {
 // ErrEmptyDisks means that no disk has a ledger with a signature.
 var ErrEmptyDisks = errors.New("no disk has a ledger")
 
-// ReadDisks chooses among the disks.
+// ReadDisks chooses among the disks. It fails if the ledger of a node is damaged, because that may have commits that
+// the others lack.
 func ReadDisks(ctx context.Context, all Dirs) (*Disks, error) {
-	best, damaged, tips := Furthest(ctx, all.Ledgers)
-	if best < 0 && slices.Contains(damaged, true) {
+	best, suspect, tips := Furthest(ctx, all.Ledgers)
+	if best < 0 && slices.Contains(suspect, true) {
 		return nil, errors.New("no node's ledger can be read: check the server's disk")
+	}
+	// The saved files come after those of the nodes. They have no snapshots, so pruned ones would count as damaged.
+	for i, dir := range all.Ledgers[:len(all.Snapshots)] {
+		if suspect[i] && Damaged(ctx, dir) { // a running node may have renamed a file during the first look
+			return nil, fmt.Errorf("the ledger of node %s is damaged, and may have transactions that the other disks lack", filepath.Base(filepath.Dir(dir)))
+		}
 	}
 	if best < 0 {
 		return nil, ErrEmptyDisks
