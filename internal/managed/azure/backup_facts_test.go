@@ -97,3 +97,18 @@ func TestDeletionKeepsAFinalBackupThatItsUsersFind(t *testing.T) {
 		}
 	}
 }
+
+func TestRestoreTakesNoStoreFromAFailedCreation(t *testing.T) {
+	b := newRestoreBench(t)
+	b.grant("eve", "owner", "/")
+	want := b.named("bank").Desired.Backup
+	b.want(t, 200, "PATCH", bankPath+ownQuery, `{"properties":{"deleteProtection":false}}`)
+	b.want(t, 202, "DELETE", bankPath+azure, "")
+	b.finish(t)
+	b.want(t, 201, "PUT", bankPath+ownQuery, ownBody(`,"backupPolicy":{"target":"s3://K:S@other"}`))
+	finish(t.Context(), t, b.Store, &model.Error{Code: model.CodeOperationTimedOut, Message: "no node has started"})
+	b.restore(202, "eve", bankPath, "")
+	if got := b.named("bank").Desired.Backup; got != want {
+		t.Errorf("got the policy %+v, want that of the deleted network, %+v", got, want)
+	}
+}

@@ -223,8 +223,10 @@ func (s *Server) prepareRestored(c *call, n *model.Network, g model.Group, in ap
 		n.Desired = o.record.Desired
 	}
 	// The address of a store may have keys, and gets the data. So only the network for which it was chosen keeps it.
-	if o.record == nil || o.isOther(n.ID) {
-		n.Desired.Backup = s.BackupPolicy
+	// n may be a failed creation that has only the name of that network.
+	n.Desired.Backup = s.BackupPolicy
+	if o.record != nil && !o.isOther(n.ID) {
+		n.Desired.Backup = o.record.Desired.Backup
 	}
 	// The earlier choice may be gone or too old by now, and a restore cannot name another release.
 	if name := n.Desired.Release; name != "" && s.CheckRelease != nil && s.CheckRelease(name, n.Desired.Kind) != nil {
