@@ -203,6 +203,8 @@ func TestBadInputNamesItsCauseAndWritesNothing(t *testing.T) {
 	f.admin.Post("/transactions"+v+"&waitForCommit=true", utf16).Expect(200)
 	f.ready("/transactions/2.1"+v).ExpectError(404, synod.CodeResourceNotFound)
 	f.admin.Get("/transactions"+v+"&fromTransactionId=2.2&toTransactionId=2.1").ExpectError(400, query)
+	// An export takes a list that has succeeded as searched up to its end.
+	f.admin.Get("/transactions"+v+"&toTransactionId=2.99999").ExpectError(404, synod.CodeTransactionPendingOrUnknown)
 	f.admin.Get("/transactions"+v+"&tags=a").ExpectError(400, query)
 	f.admin.Get("/transactions/current"+v+"&subLedgerId=a").ExpectError(400, query)
 	f.admin.Post("/userDefinedFunctions/f:execute"+v, nil).ExpectError(400, wire.CodeNoUserCode)
