@@ -49,6 +49,9 @@ func (w *worker) keepFinalBackup(ctx context.Context) error {
 		if err == nil {
 			state = "Nothing was deleted, but the nodes were stopped, so the network needs a recovery."
 			err = w.stopInOrder(ctx)
+			if err != nil {
+				return err // the backup has not failed, so the next round tries again
+			}
 		}
 	}
 	var result model.MessageResult
