@@ -66,7 +66,7 @@ func (l *lineage) found(dir string) {
 	l.t.Helper()
 	l.startService(dir)
 	l.run(0, "member activate --as m0", "")
-	l.run(0, "trust write --out early.json", "the number of active members is 1")
+	l.run(0, "trust write --out early-"+dir+".json", "the number of active members is 1")
 	l.run(0, "member activate --as m1 --as m2", "")
 	l.run(0, "proposal create --action transition_service_to_open --arg next_service_identity=@"+dir+"/cert.pem --vote --as m0 --as m1", "Accepted")
 	l.run(0, "trust write --out "+dir+".json", "a succession needs 2 of these members")

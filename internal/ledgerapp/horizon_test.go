@@ -20,7 +20,7 @@ func startWithStep(t *testing.T, kind string) fixture {
 	a.Post("/step", func(c *app.Context) error {
 		horizon := testkit.Must(synod.ParseTxID(string(c.Request.Body)))
 		return a.HorizonStep()(horizon.SeqNo, func(h app.Handler) error { return h(c) })
-	})
+	}, app.NoAuth)
 	return startApp(t, a, kind)
 }
 
