@@ -26,8 +26,7 @@ export interface Party {
 }
 
 export interface Overview {
-  /** id is the user's ID. After a renewal, it is not the digest of the certificate. */
-  you: Party & { id: string }
+  you: Party
   /** IDs of all users who act for the caller's party. */
   keys: string[]
   budget: { total: number; spent: number }

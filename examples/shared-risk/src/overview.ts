@@ -8,7 +8,7 @@ import { all, rounds, submissions, users } from './tables'
 export const overview = read(call => {
   const you = caller(call)
   const body: Overview = {
-    you: { id: call.user.id, role: you.role, name: you.name },
+    you: { role: you.role, name: you.name },
     keys: all(users)
       .filter(([, user]) => partyOf(user.user_data)?.key === you.key)
       .map(([id]) => id)

@@ -19,7 +19,7 @@ async function show(who: Identity | undefined, roundName?: string): Promise<void
   await attempt(party, async () => {
     const overview = (await post(who, '/overview')).json<Overview>()
     if (load !== loads) return
-    const keys = overview.keys.map(id => el('li', {}, el('code', {}, id), id === overview.you.id && ' (you)'))
+    const keys = overview.keys.map(id => el('li', {}, el('code', {}, id), id === who.id && ' (you)'))
     fill(
       party,
       el('p', {}, 'You act for ', el('strong', {}, overview.you.name), `, a ${overview.you.role}.`),
