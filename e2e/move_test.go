@@ -70,7 +70,7 @@ func TestMigrationCommandsRun(t *testing.T) {
 	}
 	t.Run("without recovery shares", func(t *testing.T) {
 		t.Parallel()
-		_, out := harness.RunBlocks(t, []string{given("managed"), backup, page[1], page[2], use, "grep -q 'Microsoft Azure' public.jsonl\n"})
+		_, out := harness.RunBlocks(t, []string{given("managed"), backup, "cp ccf/service_cert.pem .\n", page[1], page[2], use, "grep -q 'Microsoft Azure' public.jsonl\n"})
 		if !strings.Contains(out, "by Synod") {
 			t.Errorf("the application does not respond:\n%s", out)
 		}
