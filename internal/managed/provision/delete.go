@@ -66,10 +66,8 @@ func (w *worker) keepFinalBackup(ctx context.Context) error {
 	}
 	if err == nil {
 		w.op.Result, err = json.Marshal(result)
-		if err != nil {
-			return err
-		}
-		return w.m.o.Store.UpdateOperation(ctx, *w.op) // otherwise each restart of the server would make the backup again
+		w.storeOperation(ctx) // otherwise each restart of the server would make the backup again
+		return err
 	}
 	w.m.backups.DropFinal(ctx, n, op)
 	return w.abandonDeletion(ctx, fmt.Sprintf(
