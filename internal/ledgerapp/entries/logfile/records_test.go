@@ -198,7 +198,8 @@ func TestOptionsReadWhatAFileDoesNotSay(t *testing.T) {
 		{Options{Format: CSV, Table: Table{HeaderLine: 2}}, "Title\na,b\n", "<nil>"},
 		{Options{Format: CSV, Table: Table{HeaderLine: 1}}, "a,b\n\nx,y\n", `3={"a":"x","b":"y"}|<nil>`},
 		{
-			Options{Format: CSV, Table: Table{HeaderLine: 1, Columns: []string{"a", "b"}}}, "\"Unit\nprice\",Count\n5,2\n",
+			Options{Format: CSV, Table: Table{HeaderLine: 1, Columns: []string{"a", "b"}}},
+			"\"Unit\nprice\",Count\n5,2\n",
 			"line 1: a quotation mark is not closed, so the header goes on below it: pass its last line as --header-line",
 		},
 		{Options{Format: CSV, Table: Table{HeaderLine: 2, Columns: []string{"a", "b"}}}, "\"Unit\nprice\",Count\n5,2\n", `3={"a":"5","b":"2"}|<nil>`},
