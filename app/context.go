@@ -35,6 +35,7 @@ type Context struct {
 	present     Present // see SetPresent
 	asksOnly    bool    // see AskOnly
 	provisional bool
+	held        bool // see HoldUntilCommitted
 	script      scriptTime
 	cause       error // see SetCause
 }
@@ -135,6 +136,14 @@ func (c *Context) AppliesWrites() bool {
 	}
 	return c.resp.Status == 0 || c.resp.Status >= 200 && c.resp.Status < 300
 }
+
+// HoldUntilCommitted keeps the response in the node until the service has committed what the handler has written. If it
+// writes nothing, what it has read must be committed and current. That is the default timing, but after this call neither
+// the caller's headers nor the host's setting can choose another. Use it for a response that cannot be taken back, such as a key.
+func (c *Context) HoldUntilCommitted() { c.held = true }
+
+// IsHeld reports whether HoldUntilCommitted was called. It is for front ends.
+func (c *Context) IsHeld() bool { return c.held }
 
 // SetCause records the exception for which a script has made its own error response. It is for the script engine.
 func (c *Context) SetCause(err error) { c.cause = err }

@@ -34,6 +34,15 @@ func testApp(n *fakeNode) *app.App {
 		c.Text(string(id) + " has " + string(v))
 		return nil
 	}
+	held := func(h app.Handler) app.Handler {
+		return func(c *app.Context) error {
+			c.HoldUntilCommitted()
+			return h(c)
+		}
+	}
+	a.Post("/put/held", held(write))
+	a.Post("/look/held", held(read))
+	a.Get("/get/held", held(read)).ReadOnly()
 	a.Post("/put", write)
 	a.Post("/look", read)
 	a.Post("/look/panics", func(c *app.Context) error {

@@ -171,6 +171,12 @@ func (x *execution) handle(ctx context.Context, match *app.Match, tx *kv.Tx) (*a
 		return nil, err
 	}
 	x.leavePlace() // the rest of the request waits, but does not compute
+	if c.IsHeld() || first != nil && first.Held {
+		x.hold(e)
+		if x.needsSnapshot(e.Mode == app.ReadWrite) { // the handler has read a state that may be old
+			return x.runLinearizable(ctx, tx)
+		}
+	}
 	if panicked != nil {
 		return x.respondUnwritten(ctx, failure(panicked), tx), nil
 	}

@@ -82,6 +82,12 @@ func (x *execution) readTiming() error {
 	return nil
 }
 
+// hold overrules the earlier timing, for a handler that has forbidden it.
+func (x *execution) hold(e *app.Endpoint) {
+	x.wait = max(x.wait, waitCommitted)
+	x.linearizable = x.linearizable || x.mount.isApplication() && readsTables(e)
+}
+
 // requestForPrimary returns the request as the primary gets it. A primary of 0.6.0 responds early by default, and
 // refuses the values that it does not know. So the two public headers say what that primary has to do.
 func (x *execution) requestForPrimary(e *app.Endpoint) *app.Request {

@@ -33,6 +33,7 @@ type Record struct {
 	Response *app.Response // only the status, unless State is Kept
 	Final    app.Header    // the fields of app.Context.SetFinalHeader, unless Ordered
 	Ordered  bool          // Response is the one after app.Context.Ordered
+	Held     bool          // the handler has called app.Context.HoldUntilCommitted
 
 	request [32]byte
 }
@@ -41,13 +42,14 @@ type Record struct {
 // header and the body. A header is its number of fields, and each name and value after its length,
 // all as unsigned varints.
 const (
-	format    = 1 // the first byte
-	stateAt   = 1
-	statusAt  = 2  // 2 bytes
-	timeAt    = 4  // 8 bytes: seconds since the epoch
-	seqnoAt   = 12 // 8 bytes; 0 means the transaction that wrote the row
-	requestAt = 20 // 32 bytes
-	fieldsAt  = 52
+	format     = 1 // the first byte
+	formatHeld = 2 // in its place, so that a node of 0.6.0 refuses a record that it would not hold
+	stateAt    = 1
+	statusAt   = 2  // 2 bytes
+	timeAt     = 4  // 8 bytes: seconds since the epoch
+	seqnoAt    = 12 // 8 bytes; 0 means the transaction that wrote the row
+	requestAt  = 20 // 32 bytes
+	fieldsAt   = 52
 )
 
 var errUnreadable = errors.New("the record of this Idempotency-Key has an unknown format, so the request was not executed again")
@@ -56,7 +58,7 @@ var errUnreadable = errors.New("the record of this Idempotency-Key has an unknow
 // returns the record's weight in bytes.
 func (k *Key) Put(tx *kv.Tx, c *app.Context, now time.Time) int {
 	k.depend(tx)
-	r := Record{Time: now, State: k.stateFor(c.Response()), Response: c.Response(), Final: c.FinalHeaders(), request: k.request}
+	r := Record{Time: now, State: k.stateFor(c.Response()), Response: c.Response(), Final: c.FinalHeaders(), Held: c.IsHeld(), request: k.request}
 	if c.AwaitsID() && !k.Guessable {
 		r.State = Unfinished
 	}
@@ -98,6 +100,9 @@ func (r *Record) encode() []byte {
 		header, final, body = r.Response.Header, r.Final, r.Response.Body
 	}
 	b := append(make([]byte, 0, fieldsAt+64+len(body)), format, byte(r.State))
+	if r.Held {
+		b[0] = formatHeld
+	}
 	b = binary.LittleEndian.AppendUint16(b, uint16(r.Response.Status)) //nolint:gosec // three digits
 	b = binary.LittleEndian.AppendUint64(b, uint64(r.Time.Unix()))     //nolint:gosec // timeOf converts it back
 	b = binary.LittleEndian.AppendUint64(b, uint64(r.SeqNo))
@@ -124,13 +129,13 @@ func timeOf(value []byte) int64 {
 
 // decode reads the row that a transaction has written. The body shares memory with value.
 func decode(value []byte, written synod.SeqNo) (*Record, error) {
-	if len(value) < fieldsAt || value[0] != format || State(value[stateAt]) > Unfinished {
+	if len(value) < fieldsAt || value[0] != format && value[0] != formatHeld || State(value[stateAt]) > Unfinished {
 		return nil, errUnreadable
 	}
 	resp := &app.Response{Status: int(binary.LittleEndian.Uint16(value[statusAt:]))}
 	r := &Record{
 		SeqNo: synod.SeqNo(binary.LittleEndian.Uint64(value[seqnoAt:])), Time: time.Unix(timeOf(value), 0),
-		State: State(value[stateAt]), Response: resp, request: [32]byte(value[requestAt:fieldsAt]),
+		State: State(value[stateAt]), Response: resp, Held: value[0] == formatHeld, request: [32]byte(value[requestAt:fieldsAt]),
 	}
 	r.Ordered = r.SeqNo != 0 && r.State == Kept
 	if r.SeqNo == 0 {
