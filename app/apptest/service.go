@@ -19,6 +19,8 @@ import (
 	"synod/internal/node/historical"
 	"synod/internal/node/host"
 	"synod/internal/node/memory"
+	"synod/internal/script/attestation"
+	"synod/internal/script/attestation/unsigned"
 	"synod/internal/store/kv"
 	"synod/internal/store/ledger"
 	"synod/internal/store/secrets"
@@ -104,6 +106,7 @@ func (s *Service) start(a *app.App, o *setup) error {
 	s.host = &host.Host{
 		Replica: s.replica, Store: s.store, Secrets: chain, Past: past,
 		Issuer: o.issuer, Subject: o.subject, NodeID: signer.NodeID, IndexMemory: sizes.Signatures, Logger: log,
+		Evidence: attestation.Verifier{Simulation: unsigned.Examine},
 	}
 	s.t.Cleanup(s.host.Close)
 	s.front, err = frontend.New(frontend.Config{

@@ -19,6 +19,7 @@ import (
 	"synod/internal/node/gov"
 	"synod/internal/node/historical"
 	"synod/internal/node/host"
+	"synod/internal/script/attestation"
 	"synod/internal/script/js"
 	"synod/internal/store/kv"
 	"synod/internal/store/tables"
@@ -195,5 +196,6 @@ func (n *Node) newHost() *host.Host {
 		Replica: n.replica, Store: n.store, Tree: n.tree, Secrets: n.gate.LedgerSecrets(), Past: n.history,
 		Issuer: start.COSEIssuer, Subject: start.COSESubject, NodeID: n.id.Node, Logger: n.log.Logger,
 		IndexMemory: n.memory.Signatures, LeafLength: n.opts.LeafLength,
+		Evidence: attestation.Verifier{OfNode: n.platform.VerifierForApplication, Simulation: n.opts.SimulatedEvidence},
 	}
 }

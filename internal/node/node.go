@@ -23,6 +23,7 @@ import (
 	"synod/internal/node/host"
 	"synod/internal/node/memory"
 	"synod/internal/node/tee"
+	"synod/internal/script/attestation"
 	"synod/internal/script/js"
 	"synod/internal/store/kv"
 	"synod/internal/store/ledger"
@@ -40,6 +41,8 @@ type Options struct {
 	Machine tee.Machine
 	// Memory is for a node that shares its process; see memory.Divide. Without it, the node has the process's limit.
 	Memory memory.Budget
+	// SimulatedEvidence is only for the sandbox. With it, applications accept evidence that no hardware has signed.
+	SimulatedEvidence attestation.Simulation
 	// KeysOfTest is only for tests. Without it, the node makes its own encryption key.
 	KeysOfTest custody.KeysOfTest
 	// LeafLength is only for tests. See indexing.Config.

@@ -79,6 +79,16 @@ func (v Verifier) Explain(q Quote, want ReportData) []Step {
 	return steps
 }
 
+// Examine is Explain, and also returns the claims. They are zero if the evidence itself is invalid. Otherwise
+// they are true, whatever the policy says of them.
+func (v Verifier) Examine(q Quote, want ReportData) (Claims, []Step) { return v.run(q, want) }
+
+// Judge does the checks that follow those of the evidence itself. data has the 64 bytes that the evidence binds.
+// It believes the claims, so only a simulation calls it from outside.
+func (v Verifier) Judge(q Quote, claims *Claims, data []byte, want ReportData) []Step {
+	return append(v.judge(q, claims), Step{Check: CheckReportData, Detail: hex.EncodeToString(data), Err: v.checkReportData(data, want)})
+}
+
 func (v Verifier) run(q Quote, want ReportData) (claims Claims, steps []Step) {
 	data := make([]byte, 64)
 	switch {
@@ -100,8 +110,8 @@ func (v Verifier) run(q Quote, want ReportData) (claims Claims, steps []Step) {
 	if steps[len(steps)-1].Err != nil {
 		return claims, steps
 	}
-	steps = append(steps, v.judge(q, &claims)...)
-	return claims, append(steps, Step{Check: CheckReportData, Detail: hex.EncodeToString(data), Err: v.checkReportData(data, want)})
+	steps = append(steps, v.Judge(q, &claims, data, want)...)
+	return claims, steps
 }
 
 func (v Verifier) now() time.Time {

@@ -22,6 +22,7 @@ import (
 	"synod/internal/node/logfmt"
 	"synod/internal/node/memory"
 	"synod/internal/node/tee"
+	"synod/internal/script/attestation/unsigned"
 	"synod/internal/store/keyfile"
 	"synod/internal/store/wholefile"
 )
@@ -162,7 +163,7 @@ func (s *sandbox) startInProcess() (*launcher.Node, error) {
 		return nil, err
 	}
 	log := slog.New(&scriptLog{Handler: logfmt.New(file, logfmt.Options{Level: level, Format: logfmt.Format(cfg.Logging.Format)}), s: s})
-	options := node.Options{Config: cfg, Logger: log, Version: s.Version, Machine: tee.Virtual()}
+	options := node.Options{Config: cfg, Logger: log, Version: s.Version, Machine: tee.Virtual(), SimulatedEvidence: unsigned.Examine}
 	budget, _ := memory.Find() // the node logs the error
 	share := s.processOptions(0).MemoryShare()
 	if share > 0 {

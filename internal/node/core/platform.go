@@ -144,6 +144,17 @@ func (p *Platform) Verifier(policy *attest.Policy) attest.Verifier {
 	return v
 }
 
+// VerifierForApplication is Verifier. It also has the node fetch AMD's lists for the CPUs of the policy.
+func (p *Platform) VerifierForApplication(policy *attest.Policy) attest.Verifier {
+	for cpuid := range policy.SNP.TCBVersions {
+		product, err := snp.ProductOf(cpuid)
+		if err == nil && p.Revoked != nil {
+			p.Revoked.Want(product)
+		}
+	}
+	return p.Verifier(policy)
+}
+
 // MissingRevocationLists returns the number of allowed products of AMD without a current
 // revocation list.
 func (p *Platform) MissingRevocationLists() int {

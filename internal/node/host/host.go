@@ -3,12 +3,14 @@ package host
 import (
 	"log/slog"
 	"sync"
+	"time"
 
 	"synod"
 	"synod/app"
 	"synod/internal/consensus"
 	"synod/internal/crypto/cose"
 	"synod/internal/node/historical"
+	"synod/internal/script/attestation"
 	"synod/internal/store/kv"
 	"synod/internal/store/secrets"
 	"synod/internal/store/tables"
@@ -31,6 +33,8 @@ type Host struct {
 	// IndexMemory is for the key indexes, in bytes. LeafLength is only for tests; see indexing.Config.
 	IndexMemory int64
 	LeafLength  synod.SeqNo
+	// Evidence verifies that of machines outside the service.
+	Evidence attestation.Verifier
 	// Logger reports indexes that panic or fail. nil discards the reports.
 	Logger *slog.Logger
 
@@ -47,6 +51,11 @@ func (h *Host) History() app.History { return h.Past }
 
 // Horizon returns the committed horizon, or zero. See app.Context.Horizon.
 func (h *Host) Horizon() synod.TxID { return h.Past.Horizon() }
+
+// VerifyEvidence does the work of app.Context.VerifyEvidence.
+func (h *Host) VerifyEvidence(e app.Evidence, reportData, policy []byte, now time.Time) (app.Attested, error) {
+	return h.Evidence.VerifyEvidence(e, reportData, policy, now)
+}
 
 // ID returns the ID of the node.
 func (h *Host) ID() synod.NodeID { return h.NodeID }

@@ -13,6 +13,7 @@ import (
 	"net/url"
 	"path/filepath"
 	"slices"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -33,6 +34,8 @@ const (
 	revocationRetryInterval = 10 * time.Minute
 )
 
+var allProducts = []snp.Product{snp.Milan, snp.Genoa, snp.Turin}
+
 // Revocations has AMD's lists of revoked certificates, which the servers of type AMD in
 // attestation.snp_endorsements_servers offer. Run fetches them; the other methods can be called
 // from any goroutine.
@@ -42,6 +45,7 @@ type Revocations struct {
 	log     *slog.Logger
 	lists   atomic.Pointer[map[snp.Product]revocationList] // replaced as a whole
 	wanted  atomic.Pointer[[]snp.Product]                  // the products of the last look
+	more    sync.Map                                       // has the products of Want as its keys
 }
 
 type revocationList struct {
@@ -55,7 +59,7 @@ func NewRevocations(m Machine, cfg *config.Attestation, log *slog.Logger) *Revoc
 	r := &Revocations{machine: m, cfg: cfg, log: log}
 	r.lists.Store(&map[snp.Product]revocationList{})
 	r.wanted.Store(&[]snp.Product{})
-	for _, p := range []snp.Product{snp.Milan, snp.Genoa, snp.Turin} {
+	for _, p := range allProducts {
 		text, err := hostfile.ReadBytes(r.file(p), textfile.SizeMax)
 		if err != nil {
 			continue
@@ -89,6 +93,9 @@ func (r *Revocations) Verifier() snp.Verifier {
 	return v
 }
 
+// Want has Run keep the list of one more product current, from its next look on.
+func (r *Revocations) Want(p snp.Product) { r.more.LoadOrStore(p, true) }
+
 // Missing returns the allowed products without a current list.
 func (r *Revocations) Missing() (missing []snp.Product) {
 	lists := *r.lists.Load()
@@ -108,6 +115,12 @@ func (r *Revocations) Run(ctx context.Context, products func() []snp.Product, ch
 	warned := map[snp.Product]time.Time{}
 	for {
 		wanted := products()
+		for _, p := range allProducts {
+			_, isWanted := r.more.Load(p)
+			if isWanted && !slices.Contains(wanted, p) {
+				wanted = append(wanted, p)
+			}
+		}
 		r.wanted.Store(&wanted)
 		for _, p := range wanted {
 			if l := (*r.lists.Load())[p]; time.Since(l.fetched) < revocationInterval {

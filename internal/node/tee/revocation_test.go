@@ -156,3 +156,15 @@ func TestOlderRevocationListIsNeverUsed(t *testing.T) {
 		stop()
 	})
 }
+
+func TestListsOfAnApplicationsCPUsAreWanted(t *testing.T) {
+	r := tee.NewRevocations(tee.Machine{}, &config.Attestation{EndorsementsCache: t.TempDir()}, slog.New(slog.DiscardHandler))
+	r.Want(snp.Turin)
+	r.Want(snp.Milan)
+	ctx, cancel := context.WithCancel(t.Context())
+	cancel() // one look, and no server to ask
+	err := r.Run(ctx, func() []snp.Product { return []snp.Product{snp.Milan} }, func() {})
+	if err != nil || !slices.Equal(r.Missing(), []snp.Product{snp.Milan, snp.Turin}) {
+		t.Errorf("the lists of %v are missing: %v", r.Missing(), err)
+	}
+}

@@ -5,8 +5,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/evanw/esbuild/pkg/api"
-
 	"synod/internal/script/appsource"
 	"synod/internal/script/db"
 	nodeneeds "synod/internal/script/needs"
@@ -21,6 +19,9 @@ func (b *Bundle) Needs() (nodeneeds.List, error) {
 	}
 	if slices.ContainsFunc(b.Modules, Module.usesSavepoints) {
 		list = list.With(nodeneeds.Savepoints)
+	}
+	for _, m := range b.Modules {
+		list = list.With(m.callsOfNode()...)
 	}
 	return list, err
 }
@@ -55,8 +56,7 @@ func (m Module) usesRange() bool {
 	if !strings.Contains(m.Source, ".range") || appsource.Is(m.Name, m.Source) {
 		return false
 	}
-	withoutComments := api.TransformOptions{MinifyWhitespace: true, LegalComments: api.LegalCommentsNone, LogLevel: api.LogLevelSilent}
-	code := string(api.Transform(m.Source, withoutComments).Code)
+	code := m.withoutComments()
 	handles := map[string]bool{}
 	for _, found := range namedHandle.FindAllStringSubmatch(code, -1) {
 		handles[found[1]] = true

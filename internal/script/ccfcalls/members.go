@@ -24,6 +24,7 @@ const (
 	generateEcdsaKeyPair generateRsaKeyPair gov gov.validateConstitution isValidX509CertBundle isValidX509CertChain
 	jsonCompatibleToBuf kv pemToId strToBuf tcbHexToPolicy wrapKey`
 	endpoints = `
+	attestation attestation.verify keyAgreement keyAgreement.ecdh rpc.holdUntilCommitted
 	consensus consensus.getLastCommittedTxId consensus.getStatusForTxId consensus.getViewForSeqno historical
 	historical.dropCachedStates historical.getStateRange rpc rpc.setApplyWrites rpc.setClaimsDigest rpc.setFinalHeader
 	savepoint savepoint.begin savepoint.end savepoint.hasPendingJobs

@@ -56,6 +56,7 @@ const (
 	generateEcdsaKeyPair/1 generateRsaKeyPair/1 gov gov.validateConstitution/1 isValidX509CertBundle/1
 	isValidX509CertChain/2 jsonCompatibleToBuf/1 kv pemToId/1 strToBuf/1 tcbHexToPolicy/2 wrapKey/3`
 	membersOfApps = `
+	attestation attestation.verify/3 keyAgreement keyAgreement.ecdh/2 rpc.holdUntilCommitted/0
 	consensus consensus.getLastCommittedTxId/0 consensus.getStatusForTxId/2 consensus.getViewForSeqno/1 historical
 	historical.dropCachedStates/1 historical.getStateRange/4 rpc rpc.setApplyWrites/1 rpc.setClaimsDigest/1 rpc.setFinalHeader/2
 	savepoint savepoint.begin/0 savepoint.end/1 savepoint.hasPendingJobs/0

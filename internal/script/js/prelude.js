@@ -165,14 +165,31 @@
   if (kind === 'hosted') globalThis.callHost = fn('host.call', 'callHost');
   if (kind !== 'app' && kind !== 'unit' && kind !== 'hosted') return undefined;
 
-  ccf.rpc = part('rpc', 'setApplyWrites', 'setClaimsDigest', 'setFinalHeader');
+  ccf.rpc = part('rpc', 'holdUntilCommitted', 'setApplyWrites', 'setClaimsDigest', 'setFinalHeader');
   ccf.savepoint = part('savepoint', 'begin', 'end', 'hasPendingJobs');
   ccf.symmetric = part('symmetric', 'digest', 'hmac', 'verifyHmac', 'hkdf', 'pbkdf2', 'encrypt', 'decrypt');
+  ccf.keyAgreement = part('keyAgreement', 'ecdh');
   ccf.consensus = part('consensus', 'getLastCommittedTxId', 'getStatusForTxId', 'getViewForSeqno');
   // put defines a plain property. It has a frame of its own in stack traces.
   const define = fn('object.define', 'defineProperty');
   const put = (o, name, value) => define(o, name, value);
   const { slice: stringSlice, indexOf } = String.prototype;
+  const { stringify } = JSON;
+
+  // A refusal is an exception, so that a handler cannot overlook it.
+  const verifyEvidence = h['attestation.verify'];
+  ccf.attestation = {
+    verify({ format, report, endorsements, uvmEndorsements }, reportData, policy) {
+      const none = new ArrayBuffer(0);
+      const verdict = verifyEvidence(format, stringify(policy), report, endorsements ?? none, uvmEndorsements ?? none, reportData);
+      if (verdict.accepted) return verdict.found;
+      const error = new Error(verdict.message);
+      put(error, 'name', 'EvidenceError');
+      put(error, 'check', verdict.check);
+      put(error, 'found', verdict.found);
+      throw error;
+    },
+  };
 
   // A past state reads its tables as ccf.kv does, and makes its receipt when
   // that is first asked for.
@@ -287,7 +304,6 @@
     shapes.push(lazy.slice(0, n).reduce((r, name) => defineProperty(r, name, descriptors[name]), {}));
   }
   const showBigInt = (_, v) => (typeof v === 'bigint' ? `${v}n` : v);
-  const { stringify } = JSON;
   const textList = (x) => stringify((isArray(x) ? [...x] : [x]).map((one) => `${one}`));
   const toPromise = async (x) => x;
   const forCaught = { note: h['error.note'], publicText: h['error.publicText'], showBigInt };

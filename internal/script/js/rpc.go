@@ -28,6 +28,14 @@ var rpcOps = []hostOp{
 		c.app.Claim([32]byte(b))
 		return valUndef, true
 	}},
+	{"rpc.holdUntilCommitted", 0, func(v *vm, c *call, a args) (value, bool) {
+		v.effect()
+		if !a.want(0) {
+			return valExc, false
+		}
+		c.app.HoldUntilCommitted()
+		return valUndef, true
+	}},
 	{"rpc.setFinalHeader", 2, func(v *vm, c *call, a args) (value, bool) {
 		v.effect()
 		if !a.want(2) {

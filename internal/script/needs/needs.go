@@ -14,9 +14,12 @@ const Extension = "x-synod-needs"
 
 // What an application can need.
 const (
-	Range      = "range"
-	FeedEvent  = "feed-event"
-	Savepoints = "savepoints"
+	Range       = "range"
+	FeedEvent   = "feed-event"
+	Savepoints  = "savepoints"
+	Hold        = "hold"
+	Attestation = "attestation"
+	ECDH        = "ecdh"
 )
 
 // A need has a name, the words for it in messages, and the oldest release whose nodes meet it.
@@ -31,6 +34,9 @@ var known = []need{
 	{Range, "range() of ccf.kv, as synod:db does", release{0, 6, 0}},
 	{FeedEvent, "a feed's event function", release{0, 6, 0}},
 	{Savepoints, "atomic, insertMany or putMany of synod:db", release{0, 6, 0}},
+	{Hold, "ccf.rpc.holdUntilCommitted", release{0, 7, 0}},
+	{Attestation, "ccf.attestation", release{0, 7, 0}},
+	{ECDH, "ECDH", release{0, 7, 0}},
 }
 
 func (n need) isLackedBy(version string) bool {

@@ -207,6 +207,7 @@ func (r *runner) call(t *bundle.Test, function string, args ...any) (json.RawMes
 	defer s.close()
 	c := app.NewContext(r.ctx, &app.Request{}, s.tx, nil, nil)
 	c.SetClock(s.clock.now)
+	c.Attach(feedNode{s: s})
 	return r.engine.CallUnit(r.ctx, js.UnitCall{
 		Module: "/" + t.Name, Source: t.Source, Function: function, Args: args,
 		Context: c, Host: host{&r.service}, Request: s.call,

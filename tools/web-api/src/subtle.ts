@@ -11,6 +11,7 @@ import {
   families,
   importKey,
   makeKey,
+  materialOf,
   type Parameters,
   usagesOf,
   use,
@@ -76,8 +77,26 @@ function crypt(
   })
 }
 
+// agree returns the first bits of the secret that two keys share, or all if bits is absent.
+function agree(p: Parameters, own: string, bits?: number | null): ArrayBuffer {
+  const other = p.public as CryptoKey
+  const material = materialOf(other) as string
+  const curve = (other.algorithm as { namedCurve?: string }).namedCurve
+  if (other.type !== 'public' || other.algorithm.name !== p.name || curve !== ccf.crypto.pemToJwk(own).crv) {
+    fail('InvalidAccessError', 'public must be a public key for ECDH, on the curve of the private key')
+  }
+  const node = ccf.keyAgreement ?? fail('NotSupportedError', 'ECDH needs a node of Synod 0.7.0 or later')
+  const secret = failsAs('OperationError', () => node.ecdh(own, material))
+  const length = bits ?? 8 * secret.byteLength
+  if (!Number.isInteger(length / 8) || length < 0 || length > 8 * secret.byteLength) {
+    fail('OperationError', `the length ${bits} is no multiple of 8 up to ${8 * secret.byteLength}`)
+  }
+  return secret.slice(0, length / 8)
+}
+
 function derive(usage: string, algorithm: Algorithm, key: CryptoKey, bits: number): ArrayBuffer {
   const p = parametersOf(algorithm)
+  if (p.name === 'ECDH') return agree(p, use(key, p, usage) as string, bits)
   const [secret, salt, hash] = [use(key, p, usage) as Bytes, copyOf(p.salt), hashOf(p.hash)]
   if (!Number.isInteger(bits / 8) || bits === null) fail('OperationError', `the length ${bits} is no multiple of 8`)
   return failsAs('OperationError', () => {
@@ -96,15 +115,15 @@ function bitsOf(p: Parameters): number {
 
 function generatePair(p: Parameters): PemPair {
   if (p.name === 'Ed25519') return ccf.crypto.generateEddsaKeyPair('curve25519')
-  if (p.name !== 'ECDSA') {
+  if (families[p.name].kty !== 'EC') {
     return ccf.crypto.generateRsaKeyPair(
       p.modulusLength as number,
       copyOf(p.publicExponent).reduce((n, b) => 256 * n + b, 0),
     )
   }
-  const curve = { 'P-256': 'secp256r1', 'P-384': 'secp384r1' }[p.namedCurve as string]
+  const curve = { 'P-256': 'secp256r1', 'P-384': 'secp384r1', 'P-521': 'secp521r1' }[p.namedCurve as string]
   return ccf.crypto.generateEcdsaKeyPair(
-    curve ?? fail('NotSupportedError', `a node makes keys on P-256 and P-384, not ${p.namedCurve}`),
+    curve ?? fail('NotSupportedError', `a node makes keys on P-256, P-384 and P-521, not ${p.namedCurve}`),
   )
 }
 
@@ -148,6 +167,11 @@ const subtle = {
 
   async deriveKey(algorithm: Algorithm, key: CryptoKey, wanted: Algorithm, extractable: boolean, usages: string[]) {
     const p = parametersOf(wanted)
+    // A key from which others are derived has no length of its own. It gets the whole secret of ECDH.
+    if (key.algorithm.name === 'ECDH' && ['HKDF', 'PBKDF2'].includes(p.name)) {
+      const how = parametersOf(algorithm)
+      return importKey('raw', agree(how, use(key, how, 'deriveKey') as string), p, extractable, usages)
+    }
     return importKey('raw', derive('deriveKey', algorithm, key, bitsOf(p)), p, extractable, usages)
   },
 

@@ -23,6 +23,7 @@ interface Symmetric {
 
 declare const ccf: {
   symmetric?: Symmetric
+  keyAgreement?: { ecdh(privateKey: string, publicKey: string): ArrayBuffer }
   strToBuf(text: string): ArrayBuffer
   bufToStr(data: ArrayBuffer): string
   crypto: Record<`${string}emToJwk`, (pem: string) => JsonWebKey> &

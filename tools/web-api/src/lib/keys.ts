@@ -39,6 +39,7 @@ export const families: Record<string, { usages: string[]; kty: string; hashed?: 
   'AES-KW': { usages: wraps, kty: 'oct' },
   HKDF: { usages: derives, kty: 'oct' },
   PBKDF2: { usages: derives, kty: 'oct' },
+  ECDH: { usages: derives, kty: 'EC' },
   ECDSA: { usages: signs, kty: 'EC' },
   Ed25519: { usages: signs, kty: 'OKP' },
   'RSASSA-PKCS1-v1_5': { usages: signs, kty: 'RSA', hashed: true },
@@ -63,7 +64,7 @@ export class CryptoKey {
   }
 }
 
-function materialOf(key: CryptoKey): Material {
+export function materialOf(key: CryptoKey): Material {
   const material = materials.get(key)
   if (material === undefined) throw new TypeError('expected a CryptoKey')
   return material
@@ -135,7 +136,7 @@ export function makeKey(
   if (usages.some(usage => !possible.includes(usage)) || (!usages.length && type !== 'public')) {
     fail('SyntaxError', `a ${type} key for ${p.name} has the usages ${possible}, not "${usages}"`)
   }
-  if (extractable && families[p.name].usages === derives)
+  if (extractable && type === 'secret' && families[p.name].usages === derives)
     fail('SyntaxError', `a key for ${p.name} cannot be extractable`)
   const key = new CryptoKey(type, Boolean(extractable), describe(p, type, material), [...new Set(usages)])
   materials.set(key, material)

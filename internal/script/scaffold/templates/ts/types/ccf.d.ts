@@ -111,7 +111,17 @@ declare const ccf: {
     /** Drops the states of a handle. Returns whether there were any. */
     dropCachedStates(handle: number): boolean;
   };
+  readonly attestation: {
+    /** Verifies the evidence of a confidential machine, which must bind reportData: 32 or 64 bytes. It throws an `EvidenceError` unless the policy accepts the machine. Not in CCF. */
+    verify(evidence: Evidence, reportData: ArrayBuffer, policy: EvidencePolicy): Attested;
+  };
+  readonly keyAgreement: {
+    /** Shared secret of two keys in PEM, on P-256, P-384 or P-521. `crypto.subtle` calls it. Not in CCF. */
+    ecdh(privateKey: string, publicKey: string): ArrayBuffer;
+  };
   readonly rpc: {
+    /** Keeps the response until what the handler has written or read is committed, whatever timing the caller or the host has chosen. Not in CCF. */
+    holdUntilCommitted(): void;
     /** Whether writes are applied if the status of the response is an error. */
     setApplyWrites(apply: boolean): void;
     /** Adds a claim to the receipt of the transaction: a digest of 32 bytes. It is public, so hash private data with a random salt. */
@@ -206,6 +216,54 @@ declare const ccf: {
     eddsaJwkToPem(jwk: Jwk): string;
   };
 };
+
+/** What a confidential machine sends to prove which code it runs. */
+interface Evidence {
+  /** Only `synod app test` and the sandbox accept Simulated. */
+  format: "SNP" | "TDX" | "Simulated";
+  /** The report of SEV-SNP, the quote of TDX, or the JSON of a simulated machine. */
+  report: ArrayBuffer;
+  /** The certificates VCEK, ASK and ARK in PEM, or Intel's collateral as nodes present it. */
+  endorsements?: ArrayBuffer;
+  /** The signature of an endorser of the utility VM. */
+  uvmEndorsements?: ArrayBuffer;
+}
+
+/** The parts of a join policy that say which machines are accepted. A missing part accepts none, and an unknown key is an error. */
+interface EvidencePolicy {
+  /** hostData has the digests as its keys. tcbVersions has a result of `ccf.tcbHexToPolicy` for each CPUID. */
+  snp?: { measurements?: string[]; hostData: Record<string, string>; tcbVersions: Record<string, unknown>; chipIds?: string[]; platformFlags?: Record<string, boolean>; uvmEndorsements?: Record<string, Record<string, { svn: string }>> };
+  /** A measurement is the SHA-384 of MRTD and the four RTMRs. */
+  tdx?: { measurements: string[]; hostData: string[]; minimumTcbEvaluationDataNumber: number; gracePeriod?: { tcbDate: string; until: string } };
+}
+
+/** What the maker of a CPU has signed about a machine. */
+interface Attested {
+  platform: "SNP" | "TDX";
+  /** 96 hexadecimal digits. */
+  measurement: string;
+  /** 64 hexadecimal digits. On TDX, the beginning of MRCONFIGID. */
+  hostData: string;
+  /** On SEV-SNP: the model of the CPU. */
+  cpuid?: string;
+  /** On SEV-SNP: the ID of the chip. */
+  chip?: string;
+  /** On SEV-SNP: the highest minimum that the firmware meets. */
+  tcb?: string;
+  /** On TDX: the tcbEvaluationDataNumber of Intel's collateral. */
+  evaluation?: number;
+}
+
+/** The Error with which `ccf.attestation.verify` refuses evidence. */
+interface EvidenceError {
+  name: "EvidenceError";
+  /** It has the check, and the value that was found. */
+  message: string;
+  /** The first check that has failed, such as "host data", "measurement", "TCB version" or "report data". */
+  check: string;
+  /** What runs, if the evidence is genuine but not accepted. */
+  found: Attested | null;
+}
 
 /** The global object `snp_attestation`. */
 declare const snp_attestation: {
