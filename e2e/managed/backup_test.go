@@ -152,7 +152,10 @@ func TestBackupRestoresUnlessDamaged(t *testing.T) {
 		balance("bank", "7")
 	})
 	t.Run("flipped bit", func(t *testing.T) {
-		files, err := filepath.Glob(filepath.Join(w.dir, "backups", "_shared", "*", "ledger", "*"))
+		// The final backup of the deleted network has files of its own, so take those that the manifest names.
+		var manifest struct{ Series string }
+		testkit.NoError(t, json.Unmarshal(testkit.Must(os.ReadFile(filepath.Join(w.dir, "backups", made.Share, "manifest.json"))), &manifest))
+		files, err := filepath.Glob(filepath.Join(w.dir, "backups", "_shared", manifest.Series, "ledger", "ledger_1-*"))
 		if err != nil || len(files) == 0 {
 			t.Fatalf("got %+v, %+v, want at least one file", files, err)
 		}
