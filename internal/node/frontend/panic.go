@@ -85,7 +85,7 @@ func panicText(v any) string {
 // They hold no lock during the call.
 var callsApplications = []string{
 	"synod/internal/node/frontend.", "synod/internal/node/auth.",
-	"synod/internal/store/kv.(*Tx).", "synod/internal/node/historical.(*state).", "synod/internal/node/historical.(*feed).",
+	"synod/internal/store/kv.(*Tx).", "synod/internal/node/historical.(*state).", "synod/internal/node/historical/feed.(*reader).",
 	"synod/internal/node/historical.(*History).At",
 	"synod/internal/script/js.HostFunction.invoke", "synod/internal/script/js.(*Space).restricted",
 }

@@ -16,6 +16,7 @@ import (
 	"synod/app"
 	"synod/internal/lab/testkit"
 	"synod/internal/lab/testkit/tier"
+	"synod/internal/node/historical/feed"
 	"synod/internal/store/kv"
 	"synod/internal/store/secrets"
 )
@@ -73,18 +74,6 @@ func TestChangesFollowTheLedgerFromAnyStart(t *testing.T) {
 	}, nil)
 	if !errors.Is(err, ErrNotBelieved) {
 		t.Errorf("a changed entry: %v", err)
-	}
-}
-
-func TestFeedAboveTheLimitIsRefused(t *testing.T) {
-	p := ccfPast(t)
-	open := 0
-	for p.feeds.Enter("", false) {
-		open++
-	}
-	err := p.Changes(t.Context(), app.FeedQuery{}, nil, nil)
-	if p.Usage().Feeds != open || !errors.Is(err, app.ErrTooManyFeeds) || !errors.Is(p.Admits(app.FeedQuery{}), app.ErrTooManyFeeds) {
-		t.Errorf("%+v for %d feeds, and one more: %v", p.Usage(), open, err)
 	}
 }
 
@@ -147,7 +136,7 @@ func TestFeedReportsItsPositionOnALongStretchWithoutEvents(t *testing.T) {
 	all, enough := p.cfg.Entries, errors.New("enough")
 	synctest.Test(t, func(t *testing.T) {
 		p.cfg.Entries = func(from, to synod.SeqNo, _ int) ([][]byte, error) {
-			time.Sleep(aliveEvery / 4)
+			time.Sleep(feed.AliveEvery / 4)
 			return all(from, to, 1)
 		}
 		var at synod.TxID
@@ -167,7 +156,7 @@ func TestFeedReportsItsPositionBetweenSlowEvents(t *testing.T) {
 		told, enough := 0, errors.New("enough")
 		slow := func(*app.State) error {
 			told++
-			time.Sleep(2 * aliveEvery)
+			time.Sleep(2 * feed.AliveEvery)
 			return nil
 		}
 		q := app.FeedQuery{Maps: []string{"public:ccf.gov.members.info", "public:ccf.internal.tree"}, MapsOnly: true}

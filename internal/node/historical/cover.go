@@ -8,13 +8,14 @@ import (
 	"synod"
 	"synod/app"
 	"synod/internal/crypto/merkle"
+	"synod/internal/node/historical/feed"
 	"synod/internal/store/kv"
 	"synod/internal/store/ledger"
 )
 
 // changes are the transactions of one read of a feed.
 type changes struct {
-	states []*state
+	states []feed.Transaction
 	upTo   synod.SeqNo // the service has no others up to here
 }
 
@@ -32,7 +33,7 @@ func (h *History) fetchChanges(from, to synod.SeqNo, private bool) (changes, err
 	if err := h.cover(entries); err != nil {
 		return changes{}, err
 	}
-	states := make([]*state, len(entries))
+	states := make([]feed.Transaction, len(entries))
 	for i, e := range entries {
 		var s *state
 		if private {

@@ -1,8 +1,8 @@
 // Package historical reads past transactions from the ledger. It decrypts and verifies them,
-// and returns them with a proof that the present service certificate can verify. It also serves the
-// newest signed root, and consistency proofs, which it checks against that root.
+// and returns them with a proof that the present service certificate can verify. It alone knows pruned files.
 //
-// It only reads. Package host gives handlers access to it, and package feedlimit limits its feeds.
+// It only reads. Package feed builds feeds on it, and package roots signed roots and consistency proofs.
+// Package host gives handlers access to all three.
 //
 // An entry is accepted only if
 //
@@ -26,7 +26,7 @@
 // for concurrent use.
 //
 // Reading order: history.go, request.go, fetch.go, signature.go, signature_cache.go, confirm.go, proven.go, secret.go,
-// state.go, proof.go, later.go, service.go, root.go; file_error.go; writes.go, scan.go, follow.go and prepare.go for indexes;
-// at.go, checkpoint.go, changes.go, listed.go, governance.go, feed_memory.go, cover.go; verify_file.go for the scrubber;
+// state.go, proof.go, later.go, service.go; file_error.go; writes.go, scan.go, follow.go and prepare.go for indexes;
+// at.go, checkpoint.go; cover.go, source.go and missing.go for feeds; verify_file.go for the scrubber;
 // horizon.go, kept.go, at_snapshot.go, follow_horizon.go and kept_count.go for a service with a horizon.
 package historical

@@ -15,7 +15,8 @@ import (
 	"synod/app"
 	"synod/internal/base/ctxtime"
 	"synod/internal/crypto/merkle"
-	"synod/internal/node/historical/feedlimit"
+	"synod/internal/node/historical/feed"
+	"synod/internal/node/historical/roots"
 	"synod/internal/store/kv"
 	"synod/internal/store/ledger"
 	"synod/internal/store/secrets"
@@ -96,23 +97,22 @@ type Config struct {
 
 // History reads past transactions of a service. See New.
 type History struct {
+	*feed.Feeds
+	*roots.Roots
+
 	cfg           Config
 	older         *olderSecrets
 	signatures    signatureCaches
 	proven        proven
 	services      services
 	countersigned countersigned
-	roots         roots
 	queue         chan func(context.Context) // jobs for the workers
 	scan          chan struct{}              // signals that some followers have not caught up
 	stopped       chan struct{}              // closed when Run ends
-	feeds         feedlimit.Counts
-	feedMemory    *feedlimit.Memory
 	service       atomic.Pointer[serviceRow] // the last one that was decoded
 	lastHorizon   atomic.Pointer[horizonRow] // the same
 	stretches     stretches
-	list          atomic.Pointer[List] // see UseList
-	skipped       atomic.Uint64        // seqno of the snapshot of the last catch-up
+	skipped       atomic.Uint64 // seqno of the snapshot of the last catch-up
 
 	mu        sync.Mutex
 	requests  map[uint64]*request           // guarded by mu; by handle
@@ -152,12 +152,14 @@ func New(cfg Config) *History {
 	if cfg.Logger == nil {
 		cfg.Logger = slog.New(slog.DiscardHandler)
 	}
-	return &History{
-		cfg: cfg, older: &olderSecrets{chain: secrets.NewChain()}, signatures: newSignatureCaches(cfg.SignatureBytes), roots: roots{reading: make(chan struct{}, 1)},
+	h := &History{
+		cfg: cfg, older: &olderSecrets{chain: secrets.NewChain()}, signatures: newSignatureCaches(cfg.SignatureBytes),
 		queue: make(chan func(context.Context), queueMax), scan: make(chan struct{}, 1), stopped: make(chan struct{}),
-		feedMemory:      feedlimit.NewMemory(cfg.FeedBytes),
 		checkpointEvery: checkpointEvery, requests: map[uint64]*request{}, recent: list.New(), states: map[synod.SeqNo]*shared{},
 	}
+	h.Feeds = feed.New(source{h}, cfg.FeedBytes)
+	h.Roots = roots.New(source{h})
+	return h
 }
 
 // limit returns the bytes that may be held at the moment.
@@ -265,7 +267,7 @@ type Usage struct {
 
 // Usage returns the present usage.
 func (h *History) Usage() Usage {
-	feeds, behind := h.feeds.Open()
+	feeds, behind := h.OpenFeeds()
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	return Usage{

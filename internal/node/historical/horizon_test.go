@@ -16,6 +16,7 @@ import (
 	"synod"
 	"synod/app"
 	"synod/internal/lab/testkit"
+	"synod/internal/node/historical/feed"
 	"synod/internal/store/kv"
 	"synod/internal/store/ledger"
 	"synod/internal/store/secrets"
@@ -84,14 +85,28 @@ func isGone(err error) bool {
 // eventsOf returns the transactions that a feed reports up to the last one.
 func eventsOf(t *testing.T, h *History, after synod.SeqNo, names ...string) (found []synod.SeqNo, err error) {
 	t.Helper()
-	f := feed{h: h, next: after + 1, maps: names, tell: func(s *app.State) error {
+	err = feed.New(ending{source{h}}, 0).Changes(t.Context(), app.FeedQuery{After: after, Maps: names}, func(s *app.State) error {
 		found = append(found, s.ID().SeqNo)
 		return nil
-	}}
-	for last := h.cfg.Committed().SeqNo; f.next <= last && err == nil; {
-		_, err = f.read(t.Context(), last)
+	}, func(synod.TxID) error { return nil })
+	if errors.Is(err, errEnd) {
+		return found, nil
 	}
 	return found, err
+}
+
+var errEnd = errors.New("the end of the ledger")
+
+// ending ends a feed with errEnd after the last transaction.
+type ending struct{ source }
+
+func (e ending) Committed() synod.TxID { return synod.TxID{SeqNo: e.source.Committed().SeqNo + 1} }
+
+func (e ending) Read(from, to synod.SeqNo, private bool) ([]feed.Transaction, synod.SeqNo, error) {
+	if from == to {
+		return nil, 0, errEnd
+	}
+	return e.source.Read(from, to-1, private)
 }
 
 func TestHorizonDecidesWhateverTheFilesHave(t *testing.T) {

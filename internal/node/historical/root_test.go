@@ -6,6 +6,7 @@ import (
 	"errors"
 	"math/bits"
 	"slices"
+	"sync"
 	"testing"
 
 	"synod"
@@ -119,7 +120,19 @@ func TestNoProofFromChangedOrMissingFiles(t *testing.T) {
 
 func TestOnlyOldProofsWaitForTheirTurn(t *testing.T) {
 	p, _ := rootedPast(t)
-	p.roots.reading <- struct{}{}
+	entries := p.cfg.Entries
+	reading, done := make(chan struct{}), make(chan struct{})
+	begin := sync.OnceFunc(func() { close(reading) })
+	p.cfg.Entries = func(from, to synod.SeqNo, maxBytes int) ([][]byte, error) {
+		begin()
+		<-done
+		return entries(from, to, maxBytes)
+	}
+	var first sync.WaitGroup
+	defer first.Wait()
+	defer close(done)
+	first.Go(func() { _, _ = p.Consistency(t.Context(), 23, p.last.SeqNo) })
+	<-reading
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	if _, err := p.Consistency(ctx, 23, p.last.SeqNo); !errors.Is(err, app.ErrNotYet) {

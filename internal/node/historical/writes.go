@@ -3,6 +3,7 @@ package historical
 import (
 	"bytes"
 	"errors"
+	"strings"
 
 	"synod"
 	"synod/internal/store/kv"
@@ -81,3 +82,11 @@ func (h *History) Skipped() synod.SeqNo { return synod.SeqNo(h.skipped.Load()) }
 
 // Hidden reports whether the store lacks the private maps, because the service is being recovered.
 func (h *History) Hidden() bool { return h.cfg.Hidden() }
+
+func isPublic(mapName string) bool { return strings.HasPrefix(mapName, "public:") }
+
+// upTo returns the ID of a committed transaction.
+func (h *History) upTo(seqno synod.SeqNo) synod.TxID {
+	view, _ := h.cfg.ViewOf(seqno)
+	return synod.TxID{View: view, SeqNo: seqno}
+}

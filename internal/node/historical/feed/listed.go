@@ -1,4 +1,4 @@
-package historical
+package feed
 
 import (
 	"context"
@@ -14,13 +14,13 @@ import (
 type List func(ctx context.Context, maps []string, from, to synod.SeqNo) (found []synod.SeqNo, upTo synod.SeqNo, err error)
 
 // UseList lets feeds of listed maps skip all other transactions.
-func (h *History) UseList(list List) { h.list.Store(&list) }
+func (all *Feeds) UseList(list List) { all.list.Store(&list) }
 
 // listFor returns the list if it knows all the maps of a feed, and otherwise nil. During a recovery, nothing
 // has authenticated the list.
-func (h *History) listFor(maps []string) List {
-	list := h.list.Load()
-	if list == nil || h.cfg.Hidden() || slices.ContainsFunc(maps, func(name string) bool { return !tables.IsListed(name) }) {
+func (all *Feeds) listFor(maps []string) List {
+	list := all.list.Load()
+	if list == nil || all.source.Hidden() || slices.ContainsFunc(maps, func(name string) bool { return !tables.IsListed(name) }) {
 		return nil
 	}
 	return *list
@@ -28,7 +28,7 @@ func (h *History) listFor(maps []string) List {
 
 // skip moves a feed to its next listed transaction, and returns the end of the adjacent ones. If the list names no
 // more for the moment, skip moves the feed behind what the list has covered, and returns false.
-func (f *feed) skip(ctx context.Context, list List, last synod.SeqNo) (to synod.SeqNo, ok bool, _ error) {
+func (f *reader) skip(ctx context.Context, list List, last synod.SeqNo) (to synod.SeqNo, ok bool, _ error) {
 	for len(f.listed) > 0 && f.listed[0] < f.next {
 		f.listed = f.listed[1:]
 	}
@@ -46,7 +46,7 @@ func (f *feed) skip(ctx context.Context, list List, last synod.SeqNo) (to synod.
 	}
 	f.next = f.listed[0]
 	to = f.next
-	if to <= f.h.horizon() {
+	if to <= f.all.source.Horizon().SeqNo {
 		return to, true, nil // a longer read would count the entries of the whole file
 	}
 	for _, seqno := range f.listed[1:] {

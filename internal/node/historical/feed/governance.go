@@ -1,4 +1,4 @@
-package historical
+package feed
 
 import (
 	"context"
@@ -16,23 +16,23 @@ const governancePageMax = 4 << 20
 
 // Governance returns a page of the list of governance. Unlike a feed, it has all tables of governance, also those that only a
 // constitution knows. The error wraps app.ErrNotYet if the node is busy, is being recovered, or lacks a file.
-func (h *History) Governance(ctx context.Context, after synod.SeqNo) (*nodewire.GovernancePage, error) {
-	list := h.listFor(nil)
+func (all *Feeds) Governance(ctx context.Context, after synod.SeqNo) (*nodewire.GovernancePage, error) {
+	list := all.listFor(nil)
 	if list == nil {
 		return nil, fmt.Errorf("%w: the service is being recovered", app.ErrNotYet)
 	}
 	// Anybody may ask, so a page counts as a feed that is far behind.
-	if !h.feeds.Enter("", true) {
+	if !all.counts.Enter("", true) {
 		return nil, fmt.Errorf("%w: %w", app.ErrNotYet, app.ErrTooManyFeeds)
 	}
-	defer h.feeds.Leave("", true)
+	defer all.counts.Leave("", true)
 	page := &nodewire.GovernancePage{Transactions: []nodewire.GovernanceTransaction{}, Complete: true}
-	committed := h.cfg.Committed().SeqNo
+	committed := all.source.Committed().SeqNo
 	if after > committed {
 		return page, nil
 	}
 	var err error
-	page.After, err = h.placeOf(after)
+	page.After, err = all.source.PlaceOf(after)
 	if err != nil || after == committed {
 		return page, err
 	}
@@ -46,8 +46,8 @@ func (h *History) Governance(ctx context.Context, after synod.SeqNo) (*nodewire.
 			upTo = seqno - 1
 			break
 		}
-		tx := nodewire.GovernanceTransaction{TxID: h.upTo(seqno)}
-		_, err = h.Scan(seqno, seqno, false, tables.IsOfGovernance, func(_ synod.TxID, m kv.MapWrites) {
+		tx := nodewire.GovernanceTransaction{TxID: all.source.IDOf(seqno)}
+		_, err = all.source.Scan(seqno, seqno, false, tables.IsOfGovernance, func(_ synod.TxID, m kv.MapWrites) {
 			table := nodewire.GovernanceTable{Name: []byte(m.Name), Deleted: m.Removes}
 			for _, w := range m.Writes {
 				table.Written = append(table.Written, nodewire.GovernanceRow{Key: w.Key, Value: w.Value})
@@ -61,22 +61,6 @@ func (h *History) Governance(ctx context.Context, after synod.SeqNo) (*nodewire.
 		page.Transactions = append(page.Transactions, tx)
 	}
 	page.Complete = upTo == committed
-	page.UpTo, err = h.placeOf(upTo)
+	page.UpTo, err = all.source.PlaceOf(upTo)
 	return page, err
-}
-
-// placeOf returns nil for 0.
-func (h *History) placeOf(seqno synod.SeqNo) (*nodewire.LedgerPlace, error) {
-	if seqno == 0 {
-		return nil, nil //nolint:nilnil // the beginning of the ledger has no entry
-	}
-	entries, err := h.entries(seqno, seqno)
-	if isPruned(err) && seqno <= h.horizon() {
-		return &nodewire.LedgerPlace{TxID: h.upTo(seqno), WriteSetDigest: []byte{}}, nil
-	}
-	if err != nil {
-		return nil, h.explain(err)
-	}
-	digest := entries[0].WriteSetDigest()
-	return &nodewire.LedgerPlace{TxID: entries[0].TxID, WriteSetDigest: digest[:]}, nil
 }

@@ -1,4 +1,8 @@
-package historical
+// Package roots serves the newest signed root of the ledger, and consistency proofs, which it checks against that root.
+// The root comes from the store, so a host that changes ledger files can cause errors, but no wrong proofs.
+//
+// The package starts no goroutine, and is safe for concurrent use.
+package roots
 
 import (
 	"context"
@@ -15,6 +19,7 @@ import (
 	"synod/internal/store/kv"
 	"synod/internal/store/ledger"
 	"synod/internal/store/tables"
+	"synod/internal/store/tree"
 	"synod/receipt"
 )
 
@@ -30,23 +35,48 @@ type head struct {
 	tree *merkle.Tree // only for Subtree, which does not write
 }
 
-// roots has what signed roots and their proofs need.
-type roots struct {
-	mu   sync.Mutex
-	head *head // guarded by mu
+// Source is the state and the ledger of a node.
+type Source interface {
+	Store() *kv.Store
+	// Tree returns the node's own Merkle tree.
+	Tree() *tree.Tree
+	// Moved returns a channel that is closed at the next commit.
+	Moved() <-chan struct{}
+	// Hidden reports whether the service is being recovered.
+	Hidden() bool
+	// ByPresentService reports whether a signature of the ledger names the present key of the service.
+	ByPresentService(envelope []byte) bool
+	// TreeAfter returns the tree in the first signature after an entry, unverified. It is public, so
+	// no old ledger secret is needed.
+	TreeAfter(seqno synod.SeqNo) (*merkle.Tree, error)
+	// NotBelieved returns the error for a wrong entry, and has its file checked.
+	NotBelieved(seqno synod.SeqNo, err error) error
+	// Mismatch does the same for signatures from an entry on that lead to another root.
+	Mismatch(from synod.SeqNo) error
+}
+
+// Roots serves the signed roots of a node, and their proofs.
+type Roots struct {
+	source Source
+
+	mu    sync.Mutex
+	known *head // guarded by mu
 	// reading has a buffer of one. Anybody may ask for a proof, so only one at a time reads the ledger.
 	reading chan struct{}
 }
 
+// New returns the roots of a node.
+func New(source Source) *Roots { return &Roots{source: source, reading: make(chan struct{}, 1)} }
+
 // Root returns the newest committed signed root, which callers must not change. The error wraps
 // app.ErrNotYet during a recovery, and until this node has one of the present identity.
-func (h *History) Root() (*receipt.SignedRoot, error) {
+func (r *Roots) Root() (*receipt.SignedRoot, error) {
 	// A recovery begins with the last signature on its disk, which may never have been committed, and it
 	// can be given up. After a sealed resume, such a root would look like a fork. A proof has no signature.
-	if h.cfg.Hidden() {
+	if r.source.Hidden() {
 		return nil, laterError("the service is being recovered")
 	}
-	newest, err := h.head()
+	newest, err := r.head()
 	if err != nil {
 		return nil, err
 	}
@@ -60,24 +90,24 @@ func (e laterError) Error() string { return string(e) }
 
 func (laterError) Unwrap() error { return app.ErrNotYet }
 
-func (h *History) head() (*head, error) {
-	h.roots.mu.Lock()
-	defer h.roots.mu.Unlock()
-	tx := h.cfg.Store.BeginCompacted()
+func (r *Roots) head() (*head, error) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	tx := r.source.Store().BeginCompacted()
 	defer tx.Release()
 	var err error
-	if known := h.roots.head; known == nil || !kv.CacheKeyOf(tx).Matches(known.at) {
-		h.roots.head, err = h.readHead(tx)
+	if r.known == nil || !kv.CacheKeyOf(tx).Matches(r.known.at) {
+		r.known, err = r.readHead(tx)
 	}
-	return h.roots.head, err
+	return r.known, err
 }
 
-func (h *History) readHead(tx *kv.Tx) (*head, error) {
+func (r *Roots) readHead(tx *kv.Tx) (*head, error) {
 	envelope, ok, err := tables.GetJSON[tables.Bytes](tx, tables.COSESignatures, tables.UnitKey())
 	if err != nil {
 		return nil, fmt.Errorf("table %s: %w", tables.COSESignatures, err)
 	}
-	if !ok || !h.byPresentService(&verifiedSignature{cose: envelope}) {
+	if !ok || !r.source.ByPresentService(envelope) {
 		return nil, laterError("this node has no committed signature of the present service yet")
 	}
 	sig, _, err := cose.ParseLedgerSignature(envelope)
@@ -95,27 +125,26 @@ func (h *History) readHead(tx *kv.Tx) (*head, error) {
 // Consistency returns the proof between the committed sizes from and to, where 0 < from <= to. For
 // an old size it reads at most two signature transactions for each level of the tree. The error
 // wraps app.ErrNotYet if the node is behind, is busy, or lacks a ledger file.
-func (h *History) Consistency(ctx context.Context, from, to synod.SeqNo) (receipt.ConsistencyProof, error) {
-	newest, err := h.headFrom(ctx, to)
+func (r *Roots) Consistency(ctx context.Context, from, to synod.SeqNo) (receipt.ConsistencyProof, error) {
+	newest, err := r.headFrom(ctx, to)
 	if err != nil {
 		return nil, err
 	}
 	if from == to {
 		return receipt.ConsistencyProof{}, nil
 	}
-	source := subtrees{h: h, trees: []*merkle.Tree{newest.tree}}
-	defer source.release()
+	hashes := subtrees{r: r, trees: []*merkle.Tree{newest.tree}}
+	defer hashes.release()
 	// Nothing has authenticated what is read from the ledger. So each proof must lead to a known root.
 	root := newest.root.Root
 	prove := func(m, n synod.SeqNo) (merkle.Consistency, error) {
-		proof, err := merkle.ProveConsistency(uint64(m), uint64(n), func(s merkle.Subtree) (merkle.Hash, error) { return source.get(ctx, s) })
+		proof, err := merkle.ProveConsistency(uint64(m), uint64(n), func(s merkle.Subtree) (merkle.Hash, error) { return hashes.get(ctx, s) })
 		if err != nil {
 			return nil, err
 		}
 		older, newer, _ := proof.Roots(uint64(m), uint64(n))
 		if newer != root {
-			h.Suspect(m)
-			return nil, fmt.Errorf("%w (the signatures from entry %d on do not match this node's Merkle tree)", ErrNotBelieved, m)
+			return nil, r.source.Mismatch(m)
 		}
 		root = older
 		return proof, nil
@@ -131,9 +160,9 @@ func (h *History) Consistency(ctx context.Context, from, to synod.SeqNo) (receip
 
 // RecentConsistency returns the proofs from several sizes to one for which Consistency has succeeded. It reads no
 // ledger file, so a proof that the tree in memory does not cover is nil.
-func (h *History) RecentConsistency(from []synod.SeqNo, to synod.SeqNo) (proofs []receipt.ConsistencyProof) {
+func (r *Roots) RecentConsistency(from []synod.SeqNo, to synod.SeqNo) (proofs []receipt.ConsistencyProof) {
 	for _, size := range from {
-		proofs = append(proofs, receipt.ConsistencyProof(h.cfg.Tree.Consistency(size, to)))
+		proofs = append(proofs, receipt.ConsistencyProof(r.source.Tree().Consistency(size, to)))
 	}
 	return proofs
 }
@@ -144,33 +173,33 @@ const rootsMax = 4096
 // RootsBefore returns the concatenated roots of up to count sizes before a committed one, the largest first. It ends
 // early where the node lacks the ledger, or has read as many signatures as a proof may: other proofs wait meanwhile.
 // Nothing has authenticated the roots, so they only say which proof to ask for.
-func (h *History) RootsBefore(ctx context.Context, size, count synod.SeqNo) []byte {
-	source := subtrees{h: h}
-	defer source.release()
+func (r *Roots) RootsBefore(ctx context.Context, size, count synod.SeqNo) []byte {
+	hashes := subtrees{r: r}
+	defer hashes.release()
 	var found []byte
 	readsMax := 2 * bits.Len64(uint64(size))
 	for back := range min(count, rootsMax, size-1) {
-		if source.reads >= readsMax {
+		if hashes.reads >= readsMax {
 			break
 		}
-		root, err := merkle.RootOf(uint64(size-1-back), func(s merkle.Subtree) (merkle.Hash, error) { return source.get(ctx, s) })
+		root, err := merkle.RootOf(uint64(size-1-back), func(s merkle.Subtree) (merkle.Hash, error) { return hashes.get(ctx, s) })
 		if err != nil || ctx.Err() != nil {
 			break
 		}
 		found = append(found, root[:]...)
-		source.trees = source.trees[max(len(source.trees)-1, 0):] // smaller sizes need no later signature
+		hashes.trees = hashes.trees[max(len(hashes.trees)-1, 0):] // smaller sizes need no later signature
 	}
 	return found
 }
 
 // headFrom returns a head of at least this size. It waits a little, because a follower learns of a
 // commit later than the client whose write it has forwarded.
-func (h *History) headFrom(ctx context.Context, size synod.SeqNo) (*head, error) {
+func (r *Roots) headFrom(ctx context.Context, size synod.SeqNo) (*head, error) {
 	late := time.NewTimer(proofWaitMax)
 	defer late.Stop()
 	for {
-		moved := h.cfg.Moved() // read it first, so that no commit is missed
-		newest, err := h.head()
+		moved := r.source.Moved() // read it first, so that no commit is missed
+		newest, err := r.head()
 		if err != nil || size <= newest.root.TxID.SeqNo {
 			return newest, err
 		}
@@ -186,14 +215,14 @@ func (h *History) headFrom(ctx context.Context, size synod.SeqNo) (*head, error)
 
 // subtrees finds the hashes for one request: in memory, or else in old signature transactions.
 type subtrees struct {
-	h       *History
+	r       *Roots
 	trees   []*merkle.Tree
-	reading bool // it has the turn of roots.reading
+	reading bool // it has the turn of Roots.reading
 	reads   int  // of signatures
 }
 
 func (s *subtrees) get(ctx context.Context, want merkle.Subtree) (merkle.Hash, error) {
-	if hash, ok := s.h.cfg.Tree.Subtree(want); ok {
+	if hash, ok := s.r.source.Tree().Subtree(want); ok {
 		return hash, nil
 	}
 	for _, tree := range s.trees {
@@ -206,7 +235,7 @@ func (s *subtrees) get(ctx context.Context, want merkle.Subtree) (merkle.Hash, e
 	}
 	last := synod.SeqNo(want.Last())
 	s.reads++
-	tree, err := s.h.treeAfter(last)
+	tree, err := s.r.source.TreeAfter(last)
 	if errors.Is(err, ledger.ErrNotFound) {
 		err = laterError(fmt.Sprintf("this node lacks the ledger file with the signature after entry %d: "+
 			"ask another node, or put the file into one of its ledger.read_only_directories", last))
@@ -217,7 +246,7 @@ func (s *subtrees) get(ctx context.Context, want merkle.Subtree) (merkle.Hash, e
 	s.trees = append(s.trees, tree)
 	hash, ok := tree.Subtree(want)
 	if !ok {
-		return hash, s.h.notBelieved(last, errors.New("the signature after it does not cover it"))
+		return hash, s.r.source.NotBelieved(last, errors.New("the signature after it does not cover it"))
 	}
 	return hash, nil
 }
@@ -229,7 +258,7 @@ func (s *subtrees) waitForTurn(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, proofWaitMax)
 	defer cancel()
 	select {
-	case s.h.roots.reading <- struct{}{}:
+	case s.r.reading <- struct{}{}:
 		s.reading = true
 		return nil
 	case <-ctx.Done():
@@ -239,20 +268,6 @@ func (s *subtrees) waitForTurn(ctx context.Context) error {
 
 func (s *subtrees) release() {
 	if s.reading {
-		<-s.h.roots.reading
+		<-s.r.reading
 	}
-}
-
-// treeAfter returns the tree in the first signature after an entry, unverified. It is public, so
-// no old ledger secret is needed.
-func (h *History) treeAfter(seqno synod.SeqNo) (*merkle.Tree, error) {
-	e, err := h.signatureEntryAfter(seqno)
-	if err != nil {
-		return nil, err
-	}
-	tree, err := decodeTree(e)
-	if err != nil {
-		return nil, h.notBelieved(e.TxID.SeqNo, err)
-	}
-	return tree, nil
 }
