@@ -23,8 +23,12 @@ export function numberedLists<T>(name: string, counters = `${name}.lengths`, spe
     writtenAt: (owner: string, number: Place) => rows.writtenAt(keyOf(owner, number)),
 
     length(owner: string): number {
-      let length = rows.sums.lengths.ready ? rows.sums.lengths.get(owner).count : 0
-      while (rows.has(keyOf(owner, length + 1))) length++ // items of 0.3.0 that the job has not counted
+      if (rows.sums.lengths.ready) return rows.sums.lengths.get(owner).count
+      // After a deployment, the sum waits for its job. The numbers have no gaps, so a binary search finds the last.
+      let length = 0
+      for (let step = 2 ** 31; step >= 1; step /= 2) {
+        if (rows.has(keyOf(owner, length + step))) length += step
+      }
       return length
     },
 

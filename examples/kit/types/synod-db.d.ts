@@ -66,6 +66,8 @@ declare module 'synod:db' {
     schema?: StandardSchema<Input, Row> | (((value: unknown) => Row) & { '~standard'?: undefined })
     indexes?: { [name in Indexes]: IndexOptions<NoInfer<Row>> }
     sums?: { [name in Sums]: SumOptions<NoInfer<Row>> }
+    /** Constants for the fields that a row lacks. To add one needs no migration. To change one, raise the version. */
+    defaults?: NoInfer<Partial<Row>>
     /** The default is 1. */
     version?: number
     /** Each converts a row of its version to the next. Version 0 is JSON that other code has stored. */
@@ -212,7 +214,7 @@ declare module 'synod:db' {
       version?: Version
       /** Each converts a row of its version to the next. Version 0 is JSON that other code has stored. */
       upgrade?: Record<number, Upgrade<Exact>>
-    } & Pick<TableOptions<Row, Input, Indexes, Sums, KeyPart[]>, 'schema' | 'indexes' | 'sums'> &
+    } & Pick<TableOptions<Row, Input, Indexes, Sums, KeyPart[]>, 'schema' | 'indexes' | 'sums' | 'defaults'> &
       NoInfer<LastUpgrade<Row, Version>>,
   ): TypedTable<Row, Input, Indexes, Sums, KeyPart[], KeyBy, IndexesBy, SumsBy>
 

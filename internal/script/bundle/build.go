@@ -119,7 +119,7 @@ func Build(dir string) (*Result, error) {
 	}
 	res.builtIns = map[string]string{}
 	if meta.importsDB() {
-		if err := res.addDB(entries); err != nil {
+		if err := res.addDB(entries, meta); err != nil {
 			return nil, err
 		}
 	}

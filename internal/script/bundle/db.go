@@ -66,7 +66,7 @@ func (m metafile) importsDB() bool {
 }
 
 // addDB adds synod:db, and the module and the endpoints of jobs. entries are the modules that have endpoints.
-func (r *Result) addDB(entries map[string]bool) error {
+func (r *Result) addDB(entries map[string]bool, meta metafile) error {
 	texts := r.Bundle.Texts()
 	for _, name := range []string{db.Module, JobsModule} {
 		if _, taken := texts[name]; taken {
@@ -77,7 +77,7 @@ func (r *Result) addDB(entries map[string]bool) error {
 	if err != nil {
 		return err
 	}
-	if err := r.Bundle.addJobs(entries, source); err != nil {
+	if err := r.Bundle.addJobs(entries, source, &sourceDigests{dir: r.dir, meta: meta, dbSource: source}); err != nil {
 		return err
 	}
 	r.Bundle.Modules = append(r.Bundle.Modules, Module{Name: db.Module, Source: source})

@@ -49,10 +49,10 @@ var (
 
 // jobWord finds job, and each option that gives a table a job. Only a plain table with textKey has none.
 // A word that means something else adds endpoints at which nothing is ever due.
-var jobWord = regexp.MustCompile(`\b(job|key|indexes|sums|version|upgrade)\b`)
+var jobWord = regexp.MustCompile(`\b(job|key|indexes|sums|defaults|version|upgrade)\b`)
 
 // addJobs adds JobsModule and its endpoints, unless the application cannot have a job.
-func (b *Bundle) addJobs(entries map[string]bool, dbSource string) error {
+func (b *Bundle) addJobs(entries map[string]bool, dbSource string, sources *sourceDigests) error {
 	if !slices.ContainsFunc(b.Modules, func(m Module) bool { return jobWord.MatchString(m.Source) }) {
 		return nil
 	}
@@ -66,6 +66,7 @@ func (b *Bundle) addJobs(entries map[string]bool, dbSource string) error {
 	for _, m := range b.Modules {
 		code.Write([]byte(m.Source))
 	}
+	sources.mark(b.Modules, code.Sum(nil))
 	var source strings.Builder
 	tables := map[string]bool{}
 	for i, m := range b.Modules {

@@ -46,7 +46,7 @@ func BuildTest(dir, file, harness string) (*Test, error) {
 	o := forNodes(dir)
 	o.Stdin, o.Outfile = &api.StdinOptions{Contents: entry, ResolveDir: dir, Sourcefile: "tests"}, "out/test.js"
 	o.Plugins = []api.Plugin{builtIn(testAPI, harness), builtIn(ExpectAPI, expect), fetchModule, browserScripts(dir, &inputs{}), asSaved}
-	o.Plugins = append(o.Plugins, builtIn(db.Specifier, database), timeZonesImport)
+	o.Plugins = append(o.Plugins, builtIn(db.Specifier, database+noteSourceOfTests), timeZonesImport)
 	built, meta := run(o)
 	if needs := findNeeds(o, meta); len(needs.features) > 0 { // a test is one module, so they go into it
 		web, err := needs.plugin()

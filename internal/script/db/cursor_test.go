@@ -37,7 +37,8 @@ func prices(t *testing.T, options, onError string) *bundle.Bundle {
 func withModuleOf(version string, b *bundle.Bundle) *bundle.Bundle {
 	release := testkit.Must(bundle.Parse(testkit.Must(os.ReadFile("testdata/release-" + version + "/bundle.json"))))
 	modules := slices.Clone(b.Modules)
-	modules[slices.IndexFunc(modules, func(m bundle.Module) bool { return m.Name == db.Module })].Source = release.Texts()[db.Module]
+	modules[slices.IndexFunc(modules, func(m bundle.Module) bool { return m.Name == db.Module })].Source = release.Texts()[db.Module] +
+		"export const __noteModule = () => {}"
 	return &bundle.Bundle{Metadata: b.Metadata, Modules: modules}
 }
 

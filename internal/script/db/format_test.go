@@ -39,12 +39,13 @@ func TestTuplesHaveFoundationDBsBytes(t *testing.T) {
 const (
 	recordOf040  = "testdata/format-1.txt"
 	recordOf050  = "testdata/format-1-checked.txt"
-	formatRecord = "testdata/format-1-ordered.txt"
+	recordOf060  = "testdata/format-1-ordered.txt"
+	formatRecord = "testdata/format-1-defaults.txt"
 )
 
 const recordedCode = `
 	const t = table("t", {
-		key: (r) => r.id, version: 2,
+		key: (r) => r.id, version: 2, defaults: { n: 0 },
 		indexes: { tag: { key: (r) => r.tag, unique: true } },
 		sums: { total: { by: (r) => r.tag, of: (r) => r.n } },
 		upgrade: { 1: (r) => ({ ...r, n: -7 }) },
@@ -53,7 +54,7 @@ const recordedCode = `
 	export const long = job({}, ({ cursor }) => ({ cursor: cursor ? undefined : "half" }))`
 
 // codeDigest changes with each edit of the module.
-var codeDigest = regexp.MustCompile(`"code":"[0-9a-f]{16}"`)
+var codeDigest = regexp.MustCompile(`"(code|source)":"[0-9a-f]{16}"`)
 
 func TestWritesHaveTheRecordedFormat(t *testing.T) {
 	s := start(t, console(t, `const t = table("t", { key: (r) => r.id })`))
@@ -75,14 +76,14 @@ func TestWritesHaveTheRecordedFormat(t *testing.T) {
 	})
 	slices.Sort(lines)
 	got := strings.Replace(strings.Join(lines, ""), fmt.Sprintf(`"writtenAt":%d,`, written.SeqNo), `"writtenAt":4,`, 1)
-	got = codeDigest.ReplaceAllString(got, `"code":"0000000000000000"`)
+	got = codeDigest.ReplaceAllString(got, `"$1":"0000000000000000"`)
 	if got != string(testkit.Must(os.ReadFile(formatRecord))) {
 		t.Errorf("the store differs from %s:\n%s", formatRecord, got)
 	}
 }
 
 func TestRecordedFormatOpens(t *testing.T) {
-	for _, record := range []string{recordOf040, recordOf050, formatRecord} {
+	for _, record := range []string{recordOf040, recordOf050, recordOf060, formatRecord} {
 		t.Run(record, func(t *testing.T) { openRecord(t, testkit.Must(fs.ReadFile(os.DirFS("."), record))) })
 	}
 }

@@ -1,6 +1,7 @@
 // A table as the running code declares it. Nothing here reads the store.
 import type { KeyPart } from 'synod:db'
 import { checkObject, checkOptions, checkType, kindOf } from './checks'
+import { type Defaults, defaultsAsJSON, filledCopy } from './defaults'
 import { headOf, type IndexShare, type Share, type Shares } from './envelope'
 import { Invalid } from './errors'
 import { asWritten, encoderOf, ofAmount, ofFunction, ofGroup, ofKey, type Selector } from './fields'
@@ -21,7 +22,7 @@ export interface View {
   /** The first one selects its tuples. */
   selectors: Selector[]
   hasFunctions: boolean
-  /** Changes with its fields, with the text of its functions, and with the table's version. */
+  /** Changes with its fields, their defaults, the text of its functions, and the table's version. */
   fingerprint: string
   /** The same for the functions as they were written. Records of 0.4.0 have only the fingerprint. */
   written: string
@@ -49,6 +50,9 @@ export interface Definition {
   /** Of the envelopes of this version. */
   head: string
   upgrade: Record<number, (old: unknown, key: KeyPart[] | string) => unknown>
+  defaults: Defaults
+  /** Undefined if there are none. */
+  defaultsJSON: string | undefined
   views: View[]
   ids: ViewIds
   hasUniqueIndex: boolean
@@ -70,6 +74,7 @@ export interface Options {
   textKey?: unknown
   indexes?: Record<string, unknown>
   sums?: Record<string, unknown>
+  defaults?: unknown
   version?: number
   upgrade?: Definition['upgrade']
 }
@@ -80,17 +85,21 @@ export function define(name: string, options: Options): Definition {
   if (typeof name !== 'string' || name === '' || name.includes('#') || !name.isWellFormed()) {
     throw new TypeError("A table's name must be a text that is not empty, and has no #.")
   }
-  checkOptions('table', options, ['schema', 'key', 'textKey', 'indexes', 'sums', 'version', 'upgrade'])
+  checkOptions('table', options, ['schema', 'key', 'textKey', 'indexes', 'sums', 'defaults', 'version', 'upgrade'])
   const { textKey, indexes = {}, sums = {}, version = 1, upgrade = {} } = options
   if (!options.key === !textKey) throw new TypeError('A table needs either key or textKey.')
   const key = textKey ? ofFunction('textKey', textKey) : ofKey(options.key)
   checkVersions(version, upgrade)
+  const defaultsJSON = defaultsAsJSON(options.defaults ?? {})
+  const defaults: Defaults = JSON.parse(defaultsJSON ?? '{}')
+  if (key.fields && defaultsFor([key], defaults).length > 0) throw new TypeError('A field of the key has a default.')
+  const validate = validatorOf(options.schema)
   const layout = textKey ? textKeys : tupleKeys
   const rowFormat = [version, 0 in upgrade]
   const views = [
     ...sortedByName('indexes', indexes).map(([own, index]) => defineIndex(name, INDEX + own, index, rowFormat)),
     ...sortedByName('sums', sums).map(([own, sum]) => defineSum(name, SUM + own, sum, rowFormat)),
-  ]
+  ].map(view => withDefaults(view, defaults))
   const openView = (id: string) => ccf.kv[`${name}#${id}`]
   const ids = views.map(view => view.id)
   const maps = Object.fromEntries(ids.map(id => [id, openView(id)]))
@@ -106,14 +115,16 @@ export function define(name: string, options: Options): Definition {
     format: String(rowFormat),
     head: headOf(version),
     upgrade,
+    defaults,
+    defaultsJSON,
     views,
     ids: byKind(ids),
     hasUniqueIndex: views.some(view => view.unique),
     hasFunctions: !key.fields || views.some(view => view.hasFunctions),
     fingerprint: fingerprintOf(rowFormat, !textKey, key.text, ...views.map(view => view.fingerprint)),
-    plain: layout === textKeys && version === 1 && !upgrade[0] && views.length === 0,
+    plain: layout === textKeys && version === 1 && !upgrade[0] && views.length === 0 && !defaultsJSON,
     hasSchema: options.schema !== undefined,
-    validate: validatorOf(options.schema),
+    validate: defaultsJSON ? input => filledCopy(validate(input), defaults) : validate,
     keyOf: key.fields ? (encoderOf(key) as Definition['keyOf']) : row => layout.encode(key.select(row)),
     mapOf: id => maps[id] ?? openView(id),
   }
@@ -135,6 +146,20 @@ export function hasDroppedShare(before: Shares | undefined, after: Shares): bool
 /** The views in which a row's shares must be exchanged. */
 export function idsOf(table: Definition, before: Shares | undefined, after: Shares): ViewIds {
   return before && hasDroppedShare(before, after) ? byKind(Object.keys({ ...after, ...before })) : table.ids
+}
+
+/** The defaults on which selectors depend. A function may read any field. */
+function defaultsFor(selectors: Selector[], defaults: Defaults): [string, unknown][] {
+  const reads = ({ fields }: Selector, name: string) => !fields || fields.some(path => path.split('.')[0] === name)
+  return Object.entries(defaults).filter(([name]) => selectors.some(selector => reads(selector, name)))
+}
+
+/** A view by other fields keeps its fingerprints, and so it keeps serving. */
+function withDefaults(view: View, defaults: Defaults): View {
+  const used = defaultsFor(view.selectors, defaults)
+  if (used.length === 0) return view
+  const text = JSON.stringify(used)
+  return { ...view, fingerprint: fingerprintOf(view.fingerprint, text), written: fingerprintOf(view.written, text) }
 }
 
 function checkVersions(version: number, upgrade: Definition['upgrade']): void {

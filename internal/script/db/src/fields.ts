@@ -63,6 +63,15 @@ export function asWritten({ fields, text }: Selector): string {
   return [bare, ...numberedFields].join(' ')
 }
 
+/** Whether its text is all that it depends on, as in `row => [row.shop, row.id]`. In doubt, it is not. */
+export function isSelfContained({ fields, text }: Selector): boolean {
+  if (fields) return true
+  const arrow = /^\((\w+)\) => (.*)$/s.exec(text)
+  if (!arrow) return false
+  const withoutFields = arrow[2].replace(new RegExp(`\\b${arrow[1]}(\\.\\w+)+`, 'g'), '').replaceAll('${', '')
+  return /^[\s\d[\](),`}/:+-]*$/.test(withoutFields)
+}
+
 /** A row's key. It needs each field. */
 export function ofKey(given: unknown): Selector {
   return ofTuple('key', given, field => {

@@ -1,8 +1,8 @@
 // What the check of a table has found. It has a map of its own, so that the check changes no row and no index.
 //
 // Rows change after the check has seen them. So an entry only says where to look, and each reader verifies it at the row.
-import type { Definition, View } from './definition'
-import type { IndexShare, Shares } from './envelope'
+import { type Definition, SUM, type View } from './definition'
+import { envelopeOf, type IndexShare, type Shares } from './envelope'
 import { SEPARATOR, spanOfTuple } from './keys'
 import { readRow } from './row'
 import type { State } from './state'
@@ -21,6 +21,7 @@ export const TOO_LARGE = '05'
 
 export type Fault = typeof FAILING | typeof DUPLICATE
 export const FAULTS: Span = { from: FAILING, to: FUTURE_TUPLE }
+export const FUTURE_SHARDS: Span = { from: FUTURE_SHARD, to: TOO_LARGE }
 
 export const entryOf = (kind: Hex, key: ArrayBuffer) => bytesOf(kind + hexOf(key))
 
@@ -54,12 +55,38 @@ export function noteFutureTuple(table: Definition, view: View, tuple: Hex, key: 
   return tuple.length / 2 + 2 * key.byteLength
 }
 
-/** Call it when a row was replaced or deleted. Else each search for its tuple would read all mended duplicates. */
-export function forgetFutureTuples(table: Definition, state: State, key: ArrayBuffer, old: ArrayBuffer): void {
-  for (const view of table.views) {
-    if (!isUniqueAndBuilding(state, view)) continue
-    for (const tuple of tuplesOf(table, view, key, old)) table.findings.delete(futureEntry(view, tuple, key))
+/** Call it when a row was replaced or deleted. Its values must not stay in the store while the job waits. */
+export function forgetValues(table: Definition, state: State, key: ArrayBuffer, old: ArrayBuffer): void {
+  const { shares } = envelopeOf(old)
+  for (const id in shares) {
+    if (id.startsWith(SUM)) forgetFutureShards(table, id, shares[id]![0])
   }
+  for (const view of table.views) {
+    const isSum = view.id.startsWith(SUM)
+    if (!isSum && !view.unique) continue
+    const isBuilding = state.views[view.id].status === 'building'
+    const share = isBuilding ? tuplesOf(table, view, key, old) : ((shares[view.id] as IndexShare | undefined) ?? [])
+    if (!isSum) for (const tuple of share) forget(table, futureEntry(view, tuple, key))
+    else if (isBuilding && share.length > 0) forgetFutureShards(table, view.id, share[0])
+  }
+}
+
+/**
+ * Nothing tells whether the check has added the row, so the whole group goes. The check may then miss that the group
+ * gets too large. The rewrite notices that, and begins another check.
+ */
+function forgetFutureShards(table: Definition, id: string, group: Hex): void {
+  const shards = spanOfTuple(FUTURE_SHARD + encodeTuple(id) + group)
+  for (const [entry] of scan(table.findings, shards)) table.findings.delete(entry)
+}
+
+/** Call it when a row was deleted. */
+export function forgetFaults(table: Definition, key: ArrayBuffer): void {
+  for (const kind of [FAILING, DUPLICATE, TOO_LARGE]) forget(table, entryOf(kind, key))
+}
+
+function forget({ findings }: Definition, entry: ArrayBuffer): void {
+  if (findings.has(entry)) findings.delete(entry)
 }
 
 /**

@@ -3,6 +3,7 @@ import type { Index, ListOptions } from 'synod:db'
 import { checkedList, checkMiss } from './bounds'
 import { listDuplicates } from './check'
 import { unary } from './checks'
+import { fill } from './defaults'
 import type { Definition, View } from './definition'
 import { envelopeOf, type IndexShare, type Shares, sameShare, unpackJSON, unpackRow, versionOf } from './envelope'
 import { Conflict, foreignWrite } from './errors'
@@ -21,7 +22,7 @@ export function openIndex(table: Definition, view: View): Index<unknown> {
   const { rows, head } = table
   const rowOf = ([, key]: KvEntry, isUnverified: boolean) => {
     const value = indexedValue(table, key)
-    const row = unpackRow(head, ccf.bufToStr(value)) ?? readOlderRow(table, key, value)
+    const row = fill(unpackRow(head, ccf.bufToStr(value)) ?? readOlderRow(table, key, value), table.defaults)
     if (isUnverified && !sameShare(view.shareOf(row), envelopeOf(value).shares[view.id])) throw notReady(view.id)
     return row
   }
@@ -33,7 +34,7 @@ export function openIndex(table: Definition, view: View): Index<unknown> {
     const isUnverified = requireReady(table, view) === 'unverified'
     const { bufToStr } = ccf
     return readPage(map, query, entry => {
-      const value = isUnverified ? undefined : rows.get(entry[1])
+      const value = isUnverified || table.defaultsJSON ? undefined : rows.get(entry[1])
       return (value && unpackJSON(head, bufToStr(value))) ?? JSON.stringify(rowOf(entry, isUnverified))
     })
   }

@@ -1,12 +1,14 @@
 // The job of a table. It checks all rows, waits until none fails, and only then rewrites them.
 import type { Migration } from 'synod:db'
 import { judgeRow, planRow, readForJob, type Verdict } from './check'
+import { recordDefaults } from './defaults'
 import { type Definition, idsOf } from './definition'
 import { pack } from './envelope'
 import {
   DUPLICATE,
   FAILING,
   FAULTS,
+  FUTURE_SHARDS,
   isUniqueAndBuilding,
   noteFault,
   noteFutureTuple,
@@ -48,10 +50,20 @@ export function progressOf(table: Definition): Migration | undefined {
   return { phase, percent: Math.min(99, Math.floor((100 * done) / Math.max(1, table.rows.size))) }
 }
 
+/** A new default needs one step, which records it and visits no row. */
+export function isDue(table: Definition): boolean {
+  const state = loadState(table)
+  return !state.visited || state.unsaved === 'changed'
+}
+
 /** Runs one step, and returns whether another is needed. */
 export function maintain(table: Definition): boolean {
   const state = loadState(table)
-  if (state.visited) return false
+  recordDefaults(table)
+  if (state.visited) {
+    if (state.unsaved === 'changed') saveState(table, state)
+    return false
+  }
   const progress = loadProgress(table, state)
   const ended = new Step(table, state, progress).run()
   if (ended) {
@@ -92,7 +104,7 @@ class Step {
       this.openViews(progress.stale)
       this.begin(progress.differs ? 'rewrite' : 'clear')
     }
-    if (progress.phase === 'rewrite' && this.rewrite()) {
+    if (progress.phase === 'rewrite' && this.clearFutureShards() && this.rewrite()) {
       this.openViews([])
       this.begin('clear')
     }
@@ -123,10 +135,23 @@ class Step {
 
   private clearFindings(): boolean {
     const { findings } = this.table
-    return this.visit(findings, key => {
+    const ended = this.visit(findings, key => {
       findings.delete(key)
       return key.byteLength
     })
+    this.progress.place = '' // The key of a finding has values of a row, which may be deleted.
+    return ended
+  }
+
+  /** A rewritten row no longer tells its earlier groups, so its deletion could not remove them. */
+  private clearFutureShards(): boolean {
+    const { findings } = this.table
+    for (const [key, value] of scan(findings, FUTURE_SHARDS)) {
+      if (this.bytes >= STEP_BYTES) return false
+      findings.delete(key)
+      this.bytes += key.byteLength + value.byteLength
+    }
+    return true
   }
 
   /** Returns whether it has reached the end. */

@@ -1,5 +1,6 @@
 // Rows of earlier transactions. The job cannot rewrite those, so they keep their versions for ever.
 import type { Change, KeyPart } from 'synod:db'
+import { refuseChangedDefault } from './defaults'
 import type { Definition } from './definition'
 import { envelopeOf } from './envelope'
 import { countsAs, readRow } from './row'
@@ -21,6 +22,7 @@ const isOlder = (table: Definition, value: ArrayBuffer) => countsAs(table, envel
 
 /** Once an upgrade has passed the check, the schema is not asked again: it may have become stricter since. */
 export function readPastRow(table: Definition, key: ArrayBuffer, value: ArrayBuffer): unknown {
+  refuseChangedDefault(table)
   const passed = isOlder(table, value) && isUpgraded(table, loadState(table))
   return passed ? readRow(table, key, value, false) : readRow(table, key, value)
 }

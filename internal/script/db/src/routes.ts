@@ -1,10 +1,10 @@
 // The two endpoints under /synod/jobs.
 import type { Reply } from 'synod:db'
+import { ChangedDefault } from './defaults'
 import type { Definition } from './definition'
 import { errorReply } from './errors'
 import { declaredJobs, type Job, runStep } from './job'
-import { maintain, progressOf } from './maintain'
-import { loadState } from './state'
+import { isDue, maintain, progressOf } from './maintain'
 import { declaredTables } from './table'
 
 const JOB_NAME = /^[\w$][\w.$-]{0,199}$/
@@ -37,14 +37,28 @@ function collectJobs(literalNames: string[]): Map<string, Job> {
     jobs.set(name, found)
   }
   for (const [i, definition] of distinctTables(literalNames).entries()) {
-    add(publicName(definition, literalNames) ?? `table-${i + 1}`, {
-      wait: () => (loadState(definition).visited ? undefined : 0),
-      step: () => maintain(definition),
-      progress: () => progressOf(definition),
-    })
+    add(publicName(definition, literalNames) ?? `table-${i + 1}`, jobOf(definition))
   }
   for (const own of declaredJobs.all()) add(own.name(), own)
   return jobs
+}
+
+function jobOf(table: Definition): Job {
+  return {
+    wait: () => ifDefaultHasChanged(0, () => (isDue(table) ? 0 : undefined)),
+    step: () => maintain(table),
+    progress: () => ifDefaultHasChanged({ phase: 'failed', percent: 0 }, () => progressOf(table)),
+  }
+}
+
+/** The job of such a table fails. That must not hide the other jobs. */
+function ifDefaultHasChanged<T>(result: T, otherwise: () => T): T {
+  try {
+    return otherwise()
+  } catch (error) {
+    if (error instanceof ChangedDefault) return result
+    throw error
+  }
 }
 
 /** A computed name may come from private data. */

@@ -1,5 +1,6 @@
 // Reads of rows, and upgrades.
 import { exactJSON } from './checks'
+import { fill, recordedDefaults } from './defaults'
 import type { Definition } from './definition'
 import { headOf, type Shares, unpackJSON, unpackRow, versionOf } from './envelope'
 import { Invalid, refuseNewer } from './errors'
@@ -20,7 +21,7 @@ export function readRow(
 ): unknown {
   const stored = ccf.bufToStr(value)
   const current = unpackRow(table.head, stored)
-  if (current !== undefined) return current
+  if (current !== undefined) return fill(current, table.defaults)
   const row = convertRow(table, key, stored)
   if (countsAs(table, versionOf(stored)) === table.version) return row
   checkSameKey(table, hexOf(key), row)
@@ -31,7 +32,8 @@ export function readRow(
 
 /** To parse a row and to write it as JSON again would be most of a page's time. */
 export function readRowAsJSON(table: Definition, key: ArrayBuffer, value: ArrayBuffer): string {
-  return unpackJSON(table.head, ccf.bufToStr(value)) ?? JSON.stringify(readRow(table, key, value))
+  const json = table.defaultsJSON ? undefined : unpackJSON(table.head, ccf.bufToStr(value))
+  return json ?? JSON.stringify(readRow(table, key, value))
 }
 
 /** Runs the upgrades that a stored row needs, and does not judge the result. */
@@ -42,10 +44,11 @@ export function convertRow(table: Definition, key: ArrayBuffer, stored: string):
   for (let version = countsAs(table, storedVersion); version < table.version; version++) {
     const convert = table.upgrade[version]
     if (!convert) throw new TypeError(`A row has version ${version}. Add upgrade[${version}] to its table.`)
+    fill(row, recordedDefaults(table, version))
     // Through JSON, so that the result does not depend on which versions the job has stored.
     row = asUpgrade(() => JSON.parse(exactJSON(convert(row, table.layout.decode(hexOf(key))))))
   }
-  return row
+  return fill(row, table.defaults)
 }
 
 /** Returns a row in the version in which it is stored. */
@@ -88,7 +91,8 @@ export function checkSameKey(table: Definition, key: Hex, row: unknown): void {
 export function hasOtherKey(table: Definition, key: ArrayBuffer, value: ArrayBuffer): boolean {
   try {
     const stored = ccf.bufToStr(value)
-    if (countsAs(table, versionOf(stored)) === table.version) checkSameKey(table, hexOf(key), storedRow(stored))
+    const isCurrent = countsAs(table, versionOf(stored)) === table.version
+    if (isCurrent) checkSameKey(table, hexOf(key), convertRow(table, key, stored))
     return false
   } catch (error) {
     return error instanceof OtherKey // The job reports all others.

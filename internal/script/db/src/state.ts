@@ -4,11 +4,13 @@
 // whether those are the shares that the running code would compute. One record says so. It belongs to the
 // code that wrote last: other code derives its own record from it, and stores that with its first write.
 // A rollback can bring back the module of 0.4.0, so what that knows of the record keeps its meaning.
+import { recordDefaults, refuseChangedDefault } from './defaults'
 import type { Definition, View } from './definition'
 import { envelopeOf, sameShare } from './envelope'
 import { foreignWrite, NotReady, refuseNewer } from './errors'
+import { isSelfContained } from './fields'
 import { hasOtherKey, readRow } from './row'
-import { type Hex, readJSON } from './store'
+import { type Hex, hexOf, LAST, readJSON, readSpan } from './store'
 
 const STATE = ccf.strToBuf('state')
 /** It has a key of its own, so that the job's steps do not conflict with each write. */
@@ -18,7 +20,8 @@ const OLD_PLACE = ccf.strToBuf('place')
 
 /**
  * - ready: all rows have the right shares.
- * - unverified: its functions have the same text in other code, and no row was seen to differ. It can be read.
+ * - unverified: it was ready for the same source, but other modules have changed. It can be read. The job still looks
+ *   at all rows, in case one of those modules changes a value that its functions use.
  * - building: rows may have wrong shares or none, or a unique index may have duplicates.
  */
 type Status = 'ready' | 'unverified' | 'building'
@@ -43,10 +46,14 @@ export interface State {
   views: Record<string, ViewState>
   /** The digest of the application, while anything depends on more than the declaration. */
   code: string | undefined
-  /** The fingerprint of the key under which all rows are known to be stored. It is empty if several have stored rows. */
+  /** The fingerprint of the key under which all rows are known to be stored. It is empty if several may have stored rows. */
   key: string | undefined
   /** The format for which no row needs an upgrade. */
   upgraded: string | undefined
+  /** For functions: the digest of the module that declares the table, with its imports. Else that of the application. */
+  source: string | undefined
+  /** Those of the code, as JSON. They have been recorded; see defaults.ts. */
+  defaults: string | undefined
   /** Whether the job's check has been through all rows. */
   checked?: true
   /** A row was found that the key function does not give its key. */
@@ -70,10 +77,29 @@ export interface Progress {
   stale: string[]
 }
 
-const prepared = new WeakMap<Definition, { settled: State; text: string; code: string | undefined }>()
+interface Prepared {
+  settled: State
+  text: string
+  code: string | undefined
+  module: string | undefined
+}
+
+const prepared = new WeakMap<Definition, Prepared>()
+
+/** A test has its own copy of the application's tables. The build of tests gives all of them this source. */
+const SOURCE_OF_TESTS = 'test'
+
+export const sourceOf = (table: Definition) => prepared.get(table)!.settled.source
+
+/** Whether a record was written with the functions of the running code. Those up to 0.6.0 do not tell. */
+function hasSameSource(table: Definition, stored: State | undefined): boolean {
+  const source = sourceOf(table)
+  if (source === SOURCE_OF_TESTS || stored?.source === SOURCE_OF_TESTS) return true
+  return source !== undefined && source === stored?.source
+}
 
 /** Prepares the record of a table whose job has ended, so that nearly no request has to parse one. */
-export function prepareState(table: Definition, code: string | undefined): void {
+export function prepareState(table: Definition, code: string | undefined, module = prepared.get(table)?.module): void {
   const settled: State = {
     fingerprint: table.fingerprint,
     version: table.version,
@@ -82,11 +108,13 @@ export function prepareState(table: Definition, code: string | undefined): void 
     code: table.hasFunctions ? code : undefined,
     key: table.keyFingerprint,
     upgraded: table.format,
+    source: table.hasFunctions ? (module ?? code) : undefined,
+    defaults: table.defaultsJSON,
   }
   for (const { id, fingerprint, written, unique } of table.views) {
     settled.views[id] = { fingerprint, written, unique, status: 'ready', built: true }
   }
-  prepared.set(table, { settled, text: JSON.stringify(settled), code })
+  prepared.set(table, { settled, text: JSON.stringify(settled), code, module })
 }
 
 const isEmpty = (map: KvMap) => map.range({ limit: 1 }).length === 0
@@ -99,13 +127,16 @@ export function loadState(table: Definition): State {
   if (text === settledText) return settled
   if (text === undefined && table.plain) return { ...settled, plain: true }
   if (isEmpty(table.rows) && isEmpty(table.findings)) return { ...settled, unsaved: 'new' }
+  refuseChangedDefault(table)
   const stored: State | undefined = text === undefined ? undefined : JSON.parse(text)
   if (stored?.fingerprint !== table.fingerprint) return takeOver(table, stored)
 
   // The declaration has the same text, but an upgrade, a constant or a called function may have changed.
   const dependsOnCode = table.hasFunctions || !stored.visited
-  const otherCode = code !== undefined && code !== stored.code
-  return dependsOnCode && otherCode ? takeOver(table, stored) : stored
+  // While modules load, the digest of the application is not known yet.
+  const otherCode = code === undefined ? table.hasFunctions && !hasSameSource(table, stored) : code !== stored.code
+  if (dependsOnCode && otherCode) return takeOver(table, stored)
+  return stored.defaults === settled.defaults ? stored : { ...stored, defaults: settled.defaults, unsaved: 'changed' }
 }
 
 /** The views that the code lacks are forgotten, because its writes do not maintain them. */
@@ -113,6 +144,7 @@ function takeOver(table: Definition, previous: State | undefined): State {
   const { settled, code } = prepared.get(table)!
   const upgraded = previous !== undefined && isUpgraded(table, previous)
   const hasOlderFormat = table.version > 1 || 0 in table.upgrade
+  const isSameSource = hasSameSource(table, previous)
   const state: State = {
     fingerprint: table.fingerprint,
     version: previous?.version ?? 1,
@@ -121,11 +153,13 @@ function takeOver(table: Definition, previous: State | undefined): State {
     code,
     key: previous?.key,
     upgraded: upgraded || !hasOlderFormat ? table.format : undefined,
+    source: settled.source,
+    defaults: settled.defaults,
     unsaved: 'new',
   }
   for (const view of table.views) {
     const was = previous?.views[view.id]
-    const status = upgraded ? statusAfter(view, was) : 'building'
+    const status = upgraded ? statusAfter(view, was, isSameSource) : 'building'
     state.views[view.id] = { ...settled.views[view.id], status, built: was?.built ?? false }
   }
   // A changed helper mostly affects all rows. One of them then closes a sum, and a lookup that would find nothing.
@@ -133,6 +167,8 @@ function takeOver(table: Definition, previous: State | undefined): State {
   if (!first) return state
   verifyRow(table, state, first[0], first[1])
   if (isKeyUnverified(table, state) && hasOtherKey(table, first[0], first[1])) state.otherKey = true
+  // A key function that may call something else now counts as one with another text.
+  if (state.key && !isSameSource && !isSelfContained(table.key)) state.key = ''
   return state
 }
 
@@ -147,10 +183,11 @@ export function isUpgraded(table: Definition, state: State): boolean {
   return state.visited && state.version === table.version
 }
 
-function statusAfter(view: View, was: ViewState | undefined): Status {
+function statusAfter(view: View, was: ViewState | undefined, isSameSource: boolean): Status {
   if (!was || was.status === 'building') return 'building'
   if (was.fingerprint !== view.fingerprint && was.written !== view.written) return 'building'
-  return view.hasFunctions ? 'unverified' : was.status
+  if (!view.hasFunctions) return was.status
+  return isSameSource ? 'unverified' : 'building'
 }
 
 export function setStatus(state: State, view: View, status: Status): void {
@@ -198,6 +235,7 @@ export function refuseForeign(state: State, version: number): void {
 export function saveState(table: Definition, state: State): void {
   if (!state.unsaved) return
   if (state.unsaved === 'new') forgetProgress(table)
+  recordDefaults(table)
   state.unsaved = undefined
   table.state.set(STATE, ccf.jsonCompatibleToBuf(state))
 }
@@ -215,6 +253,14 @@ export function loadProgress(table: Definition, state: State): Progress {
 
 export function saveProgress(table: Definition, progress: Progress): void {
   table.state.set(PROGRESS, ccf.jsonCompatibleToBuf(progress))
+}
+
+/** Call it when a row was deleted. The job's place is the key of a row, and must not keep that one. */
+export function leavePlace(table: Definition, key: ArrayBuffer): void {
+  const progress = readJSON<Progress>(table.state, PROGRESS)
+  if (progress?.place !== hexOf(key)) return
+  const [next] = readSpan(table.rows, { from: progress.place, to: LAST }, 1)
+  saveProgress(table, { ...progress, place: next ? hexOf(next[0]) : LAST })
 }
 
 function forgetProgress(table: Definition): void {

@@ -22,6 +22,14 @@ export const declaredTables = new Declared<Definition>()
 /** The digest of the application's modules. A test's copy of this module has none. */
 let code: string | undefined
 
+/** The digest of the source file that is being evaluated, and of all that it imports. */
+let module: string | undefined
+
+/** The build calls this before the code of each source file, and without a digest after the last one. */
+export function noteModule(digest?: string): void {
+  module = digest
+}
+
 /** Each entry module ends with a call of this. */
 export function noteCode(digest: string): void {
   if (code === digest) return
@@ -31,7 +39,7 @@ export function noteCode(digest: string): void {
 
 export function table(name: string, options: Options): Table<unknown, unknown, string, string> {
   const definition = define(name, options)
-  prepareState(definition, code)
+  prepareState(definition, code, module)
   declaredTables.add(definition)
   const { rows, layout } = definition
   const keyed = { map: rows, fields: definition.key.fields }

@@ -5,7 +5,7 @@ import { exactJSON, kindOf } from './checks'
 import { type Definition, idsOf } from './definition'
 import { envelopeOf, type IndexShare, pack, type Shares } from './envelope'
 import { Conflict, DbError, refuseNewer } from './errors'
-import { forgetFutureTuples, noteFutureTuples } from './findings'
+import { forgetFaults, forgetValues, noteFutureTuples } from './findings'
 import { checkUnique, exchangeEntries } from './indexes'
 import { checkKeySize } from './keys'
 import { endCursorsOfStaleRow } from './order'
@@ -13,7 +13,7 @@ import { inspectSchema } from './reread'
 import { sharesOf } from './row'
 import { refuseOtherRow, requireKey } from './rowkey'
 import { Shards } from './shards'
-import { loadState, noteWrite, refuseForeign, type State, saveState, verifyRow } from './state'
+import { leavePlace, loadState, noteWrite, refuseForeign, type State, saveState, verifyRow } from './state'
 import { bytesOf, type Hex } from './store'
 
 type Mode = 'insert' | 'put'
@@ -117,11 +117,14 @@ function sharesToRemove(table: Definition, state: State, key: ArrayBuffer, old: 
 
 /** The job may have checked the old row, and may never see the new one. */
 function noteForJob(table: Definition, state: State, key: ArrayBuffer, old: ArrayBuffer | undefined, shares: Shares) {
-  if (old) forgetFutureTuples(table, state, key, old)
+  if (old) forgetValues(table, state, key, old)
   noteFutureTuples(table, state, key, shares)
   if (!old) return
   forgetMendedDuplicates(table, state, key, old)
   endCursorsOfStaleRow(table, state, key, old)
+  if (table.rows.has(key)) return
+  forgetFaults(table, key)
+  leavePlace(table, key)
 }
 
 /** Stores a row, or deletes it if there is no value. It exchanges its shares, also in views that the code does not know. */

@@ -14,6 +14,8 @@ export interface Row {
   tags: Parts[]
   serial: number
   price: { minor: number }
+  /** Most rows lack it, and some code has a default for it. */
+  rank?: number
   /** How often the schema has run on the row. */
   checked: number
   /** Each version renames this field. */
@@ -34,6 +36,7 @@ export function randomRow(version: number): Row {
     serial: below(40),
     price: { minor: below(21) - 10 },
     checked: 0,
+    ...(below(4) === 0 && { rank: 7 }),
     [`note${version}`]: 'x',
   }
 }
@@ -67,12 +70,15 @@ const totals: Variant[] = [
   () => ({ by: ['shop'], of: 'day' }), // Some rows have no day.
   constant => ({ by: ['shop'], of: r => r.price.minor * (r.id === 3 ? constant : 1) }),
   constant => ({ by: r => (r.serial < 15 * constant ? r.shop : undefined), of: r => r.price.minor }),
+  () => ({ by: ['rank'], of: 'serial' }),
   () => ({ by: r => r.tags[0], of: r => r.price.minor }),
 ]
 
 const lookups: Variant[] = [
   () => ({ key: ['shop', 'day'] }),
   () => ({ key: ['price.minor'] }),
+  () => ({ key: ['shop', 'rank'] }),
+  () => ({ key: r => r.rank }),
   () => ({ keys: r => r.tags }),
   constant => ({ keys: r => r.tags.slice(0, constant) }),
   constant => ({ key: r => [r.shop, r.price.minor + (r.id === 2 ? constant : 0)] }),
@@ -95,6 +101,8 @@ const NEW_NAMES = [
 
 const selectorsOf = ({ key, keys, by, of }: View) => [key, keys, by, of].filter(given => given !== undefined)
 export const isFunction = (selector: unknown) => typeof selector === 'function'
+export const usesFunction = (variant: Variant) => selectorsOf(variant(1)).some(isFunction)
+export const usesRank = (variant: Variant) => selectorsOf(variant(1)).flat().includes('rank')
 
 /** The first four give each row the key that it has. The last changes all keys, and the other two some. */
 export const keys: Selector[] = [
@@ -123,6 +131,8 @@ const upgrades = {
 
 export interface Code {
   digest: string
+  /** The digest of the module that declares the table. */
+  module: string
   /** Whether it has the module of release 0.4.0. */
   released: boolean
   key: Selector
@@ -131,6 +141,7 @@ export interface Code {
   oldest: number
   upgrade: keyof typeof upgrades
   constant: number
+  hasDefault: boolean
   views: Record<string, Variant>
 }
 
@@ -141,6 +152,9 @@ export function upgradeFrom(code: Code, version: number, old: Row): Row {
   const row = { ...rest, price, [`note${version + 1}`]: note } as Row
   return version + 1 === code.version ? upgrades[code.upgrade](row, code.version) : row
 }
+
+/** Each version has another default, so a row shows which one it has got. */
+export const withDefault = (row: Row, version: number): Row => ({ ...row, rank: row.rank ?? version })
 
 export const hasUpgradesFrom = (code: Code, version: number) => Math.max(version, 1) >= code.oldest
 
@@ -157,23 +171,27 @@ let deployments = 0
 
 export function changed(code: Code, changes: Partial<Code>): Code {
   deployments++
-  return { ...code, released: false, digest: `code ${deployments}`, ...changes }
+  return { ...code, released: false, digest: `code ${deployments}`, module: `module ${deployments}`, ...changes }
 }
 
 export function firstCode(key: Selector): Code {
   const views = { 'by.serial': oneOf(serials), 'by.lookup': oneOf(lookups), 'sums.total': totals[0] }
-  return { digest: 'first', released: false, key, version: 1, oldest: 1, upgrade: 'honest', constant: 1, views }
+  const digests = { digest: 'first', module: 'first', released: false }
+  return { ...digests, key, version: 1, oldest: 1, upgrade: 'honest', constant: 1, hasDefault: false, views }
 }
 
 export function randomChange(code: Code): Code {
   const upgrade = oneOf(Object.keys(upgrades)) as Code['upgrade']
+  const small = below(8)
+  if (small === 0) return changed(code, { hasDefault: !code.hasDefault })
+  if (small === 1) return changed(code, { module: code.module })
   const dice = below(100)
   if (dice < 22) return changed(code, { version: code.version + 1, upgrade })
   if (dice < 36) return changed(code, { upgrade })
   if (dice < 40) return changed(code, { oldest: 1 + below(code.version) })
   if (dice < 54) return changed(code, { constant: 3 - code.constant })
   if (dice < 64 && code.key !== textKey) return changed(code, { key: oneOf(keys) })
-  if (dice < 72) return releasedLike(code)
+  if (dice < 72) return { ...releasedLike(code), hasDefault: false }
   return changed(code, { views: dice < 78 ? renamed(code.views) : redefined(code.views) })
 }
 
@@ -227,6 +245,8 @@ export function deploy(name: string, code: Code): Untyped {
     const [kind, view] = id.split('.')
     options[kind === 'by' ? 'indexes' : 'sums'][view] = variant(code.constant)
   }
+  if (code.hasDefault) options.defaults = { rank: code.version }
+  if (!code.released) db.__noteModule(code.module)
   db.__noteCode(code.digest)
   return db.table(name, options)
 }

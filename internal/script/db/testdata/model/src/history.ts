@@ -160,7 +160,7 @@ export class History {
   private write(mode: 'insert' | 'put', row: Row, mending = false): boolean {
     const { model } = this
     const key = model.homeOf(row)
-    const item = model.itemOf(key, [{ version: model.code.version, row: parsed(row) }])
+    const item = model.itemOf(key, [{ version: model.code.version, row: model.filled(parsed(row)) }])
     const isMany = !model.code.released && this.actions % 2 === 0
     const outcome = this.attemptWrite(() => (isMany ? this.table[`${mode}Many`]([row]) : this.table[mode](row)))
     events.push(`${mode} ${text(row)}: ${outcome.name}`)
@@ -172,6 +172,7 @@ export class History {
     if (outcome.name === 'ok') {
       same(mode, outcome.value, isMany ? undefined : item.row)
       model.set(item)
+      model.noteDefault()
     }
     this.checkWritten(outcome)
     return true
@@ -191,8 +192,7 @@ export class History {
       const refusals = model.isSteady(id) ? ['Conflict'] : ['Conflict', 'NotReady', 'NewerRow']
       // A row that cannot be read may turn out to have the tuple.
       const unknown = model.all().some(other => !other.row) && !model.failed.has(text(item.key))
-      if (model.isInWindow(id)) may.push(...refusals)
-      else if (isNew && (taken || unknown)) must.push(...refusals)
+      if (isNew && (taken || unknown)) must.push(...refusals)
       else if (taken || (isNew && !mending && !model.isSteady(id))) may.push(...refusals)
     }
     return [...may, ...(must.length > 0 ? must : ['ok'])]
@@ -214,8 +214,23 @@ export class History {
     const allowed = [...(model.mayRefuseKey() ? CLOSED : []), ...(must.length > 0 ? must : ['ok'])]
     if (!model.code.released) expectOutcome('delete', outcome, allowed)
     if (outcome.name === 'ok') same('delete', outcome.value, model.items.delete(text(key)))
+    if (outcome.value) model.noteDefault()
+    if (outcome.value && !model.code.released) this.checkNothingLeft(key)
     this.checkWritten(outcome)
     return true
+  }
+
+  /** The job's findings and its place have no key of a deleted row, unless they are those of other code. */
+  private checkNothingLeft(key: Parts): void {
+    const progress = ccf.kv[`${TABLE}#state`].get(ccf.strToBuf('progress'))
+    const { phase, place } = progress ? JSON.parse(ccf.bufToStr(progress)) : { phase: 'prepare', place: '' }
+    if (phase === 'prepare') return
+    const hex = (bytes: ArrayBuffer) => new Uint8Array(bytes).toHex()
+    const findings = ccf.kv[`${TABLE}#check`].range({ limit: 1000 }).filter(([entry]) => !hex(entry).startsWith('04'))
+    const stored = ccf.kv[TABLE].range({ limit: 100 }).map(([each]) => hex(each))
+    for (const named of [place, ...findings.map(([, value]) => hex(value))]) {
+      check(['', 'ff', ...stored].includes(named), `after the delete of ${text(key)}, the job names the row ${named}`)
+    }
   }
 
   private checkWritten(outcome: Outcome): void {
@@ -236,6 +251,7 @@ export class History {
       check(failing.length > 0, `the job fails without need: ${outcome.message}`)
       return false
     }
+    model.noteDefault()
     // The model cannot know how many rows a step rewrites, but it knows what each must become.
     for (const stored of this.record()) {
       check(stored, 'the job deletes a row')

@@ -11,7 +11,10 @@ import {
   textKey,
   type Untyped,
   upgradeFrom,
+  usesFunction,
+  usesRank,
   type View,
+  withDefault,
 } from './code'
 import { compare, type Entry, type Parts } from './lists'
 
@@ -61,6 +64,8 @@ export class Model {
   readonly failed = new Set<string>()
   /** Whether any of that code has been unable to confirm a row's key. */
   private keyInDoubt = false
+  /** The versions whose code has written or run a step while it had a default. */
+  private readonly hadDefault = new Set<number>()
 
   deploy(code: Code): void {
     this.code = code
@@ -71,6 +76,14 @@ export class Model {
       if (this.fails(item)) this.failed.add(key)
       this.keyInDoubt ||= !item.row || !this.keepsKey(item.key, item.row)
     }
+  }
+
+  noteDefault(): void {
+    if (this.code.hasDefault) this.hadDefault.add(this.code.version)
+  }
+
+  filled(row: Row): Row {
+    return this.code.hasDefault ? withDefault(row, this.code.version) : row
   }
 
   endJob(): void {
@@ -113,7 +126,7 @@ export class Model {
   }
 
   convert(key: Parts, stored: Stored): Row | undefined {
-    if (stored.version === this.code.version) return stored.row
+    if (stored.version === this.code.version) return this.filled(stored.row)
     const row = this.upgrade(stored)
     return row && this.keepsKey(key, row) ? row : undefined
   }
@@ -123,11 +136,14 @@ export class Model {
     if (version > code.version || !hasUpgradesFrom(code, version)) return undefined
     let upgraded = row
     try {
-      for (let next = version; next < code.version; next++) upgraded = upgradeFrom(code, next, upgraded)
+      for (let next = version; next < code.version; next++) {
+        if (!code.released && this.hadDefault.has(next)) upgraded = withDefault(upgraded, next)
+        upgraded = upgradeFrom(code, next, upgraded)
+      }
     } catch {
       return undefined
     }
-    return upgraded
+    return this.filled(upgraded)
   }
 
   private tuplesOf(row: Row): Item['tuples'] {
@@ -199,17 +215,9 @@ export class Model {
         code.key === now.key &&
         code.version === now.version &&
         code.views[id] === variant &&
-        (variant.length === 0 || code.constant === now.constant),
+        (!usesFunction(variant) || code.module === now.module) &&
+        (!usesRank(variant) || code.hasDefault === now.hasDefault),
     )
-  }
-
-  /** The rule's exception: a function has changed its meaning, and neither its text nor the version has. */
-  isInWindow(id: string): boolean {
-    const now = this.code
-    const variant = now.views[id]
-    const differs = (code: Code) =>
-      code.views[id] === variant && code.version === now.version && code.constant !== now.constant
-    return variant.length > 0 && this.recent.some(differs)
   }
 
   needsNoJob(): boolean {

@@ -15,7 +15,6 @@ export class Reader {
   private readonly what: string
   private readonly entries: Entry[] | undefined
   private readonly mayBeClosed: boolean
-  private readonly inWindow: boolean
 
   constructor(
     private readonly model: Model,
@@ -27,7 +26,6 @@ export class Reader {
     this.what = id ?? 'rows'
     this.entries = model.entriesOf(id)
     this.mayBeClosed = model.mayRefuseKey() || (id !== undefined && !model.isSteady(id))
-    this.inWindow = id !== undefined && model.isInWindow(id)
   }
 
   /** Returns whether there is a result to compare with these entries. */
@@ -35,9 +33,9 @@ export class Reader {
     const unreadable = !this.entries || wanted.some(({ item }) => !item)
     const allowed = this.mayBeClosed ? [...CLOSED] : unreadable ? [...UNREADABLE] : []
     const misplaced = !this.id && this.model.mustRefuseKey()
-    if (this.inWindow || (!unreadable && !misplaced)) allowed.push('ok')
+    if (!unreadable && !misplaced) allowed.push('ok')
     expectOutcome(`${this.what}: ${what}`, outcome, allowed)
-    return outcome.name === 'ok' && !this.inWindow
+    return outcome.name === 'ok'
   }
 
   /** Reads all pages, whose bounds may move from one to the next. */
@@ -96,7 +94,7 @@ export class Reader {
   wrongBounds(): void {
     const view = this.id ? this.model.views[this.id] : this.model.code
     const selector = 'by' in view ? view.by : view.key
-    if (!selector || isFunction(selector) || !this.entries?.length || this.inWindow) return
+    if (!selector || isFunction(selector) || !this.entries?.length) return
     const { key } = oneOf(this.entries)
     const calls: [string, unknown][] = [
       ['list', { prefix: undefined }],

@@ -42,7 +42,7 @@ export class Walk {
     const { model, place } = this
     const ids = Object.keys(model.views)
     const id = place?.id ?? ids[this.runs++ % ids.length]
-    if (model.code.released || !model.views[id] || model.isInWindow(id)) return
+    if (model.code.released || !model.views[id]) return
     const [kind, name] = id.split('.')
     this.source = table[kind][name]
     this.page = undefined
