@@ -16,6 +16,7 @@ import (
 	"synod/e2e/harness"
 	"synod/internal/lab/testkit"
 	"synod/internal/managed/backup"
+	"synod/internal/managed/backup/backupstore"
 	"synod/internal/managed/model"
 )
 
@@ -97,7 +98,7 @@ func TestBackupsInABucket(t *testing.T) {
 			_, err := core.NewMultipartUpload(t.Context(), "locked", key, minio.PutObjectOptions{})
 			testkit.NoError(t, err)
 		}
-		st, err := backup.Policy{S3: true}.Open(locked)
+		st, err := backupstore.Policy{S3: true}.Open(locked)
 		testkit.NoError(t, err)
 		testkit.NoError(t, backup.DropPartial(t.Context(), st, "killed"))
 		left, err := core.ListMultipartUploads(t.Context(), "locked", "", "", "", "", 10)
@@ -143,11 +144,11 @@ func TestBackupsInABucket(t *testing.T) {
 	step("a pod reads a hidden backup by signed addresses", func(t *testing.T, s *shell) {
 		var hidden []model.BackupRecord
 		testkit.NoError(t, json.Unmarshal([]byte(s.synod("backup list bank --hidden -o json", name)), &hidden))
-		st, err := backup.Policy{S3: true}.Open(backup.AddressAsOf(locked, hidden[len(hidden)-1].AsOf))
+		st, err := backupstore.Policy{S3: true}.Open(backupstore.AddressAsOf(locked, hidden[len(hidden)-1].AsOf))
 		testkit.NoError(t, err)
 		list, err := backup.PresignBackup(t.Context(), st, name, time.Hour)
 		testkit.NoError(t, err)
-		st, err = backup.OpenPresigned(s.write("presigned", string(list)))
+		st, err = backupstore.OpenPresigned(s.write("presigned", string(list)))
 		testkit.NoError(t, err)
 		_, err = backup.Verify(t.Context(), st, name, t.TempDir(), backup.Options{WithoutKey: true})
 		testkit.NoError(t, err)

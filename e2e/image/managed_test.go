@@ -29,7 +29,7 @@ import (
 	"synod/internal/lab/testkit"
 	"synod/internal/lab/testkit/ports"
 	"synod/internal/lab/testkit/tier"
-	"synod/internal/managed/backup"
+	"synod/internal/managed/backup/backupstore"
 	"synod/internal/managed/model"
 	"synod/internal/managed/provision"
 	"synod/internal/managed/provision/member"
@@ -187,13 +187,13 @@ func (s *managedService) start() {
 	s.releases.SetCurrent("first")
 	operator, err := member.Load(member.Options{Dir: filepath.Join(s.dir, "operator")}, time.Now)
 	testkit.NoError(t, err)
-	backups, err := backup.OpenDir(filepath.Join(s.dir, "backups"))
+	backups, err := backupstore.OpenDir(filepath.Join(s.dir, "backups"))
 	testkit.NoError(t, err)
 	testkit.NoError(t, os.MkdirAll(filepath.Join(s.dir, "scratch"), 0o700))
 	first, last := ports.Range(t, 10)
 	manager, err := provision.New(provision.Options{
 		Store: s.store, Driver: s.driver, Operator: operator, Releases: s.releases, Log: slog.New(slog.NewTextHandler(t.Output(), nil)),
-		Stores: backup.Policy{Named: map[string]backup.Store{"default": backups}}, Scratch: filepath.Join(s.dir, "scratch"), PortsFrom: first, PortsTo: last + 1,
+		Stores: backupstore.Policy{Named: map[string]backupstore.Store{"default": backups}}, Scratch: filepath.Join(s.dir, "scratch"), PortsFrom: first, PortsTo: last + 1,
 	})
 	testkit.NoError(t, err)
 	ctx, cancel := context.WithCancel(t.Context())

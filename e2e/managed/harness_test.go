@@ -33,7 +33,7 @@ import (
 	"synod/internal/crypto/identity"
 	"synod/internal/lab/testkit"
 	"synod/internal/lab/testkit/ports"
-	"synod/internal/managed/backup"
+	"synod/internal/managed/backup/backupstore"
 	"synod/internal/managed/model"
 	"synod/internal/managed/provision"
 	operator "synod/internal/managed/provision/member"
@@ -99,7 +99,7 @@ func openControl(ctx context.Context, dir string, log *slog.Logger, now func() t
 	if err != nil {
 		return nil, err
 	}
-	backups, err := backup.OpenDir(filepath.Join(dir, "backups"))
+	backups, err := backupstore.OpenDir(filepath.Join(dir, "backups"))
 	if err != nil {
 		return nil, err
 	}
@@ -108,7 +108,7 @@ func openControl(ctx context.Context, dir string, log *slog.Logger, now func() t
 		return nil, err
 	}
 	o := provision.Options{
-		Stores: backup.Policy{Named: map[string]backup.Store{"default": backups}}, Scratch: scratch,
+		Stores: backupstore.Policy{Named: map[string]backupstore.Store{"default": backups}}, Scratch: scratch,
 		Store: c.store, Driver: c.driver, Operator: op, Releases: c.releases, Log: log, Now: now, Fault: fault,
 		Roots: roots,
 	}

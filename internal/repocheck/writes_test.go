@@ -20,7 +20,7 @@ var directWriters = map[string][]string{
 		"store/ledger/fs.go OpenFile Mkdir Rename",
 	},
 	"syncs by itself, because all releases must recognise its temporary names": {
-		"managed/backup/dir.go CreateTemp MkdirAll Rename",
+		"managed/backup/backupstore/dir.go CreateTemp MkdirAll Rename",
 	},
 	"continues a file or directory that it keeps open, and syncs it": {
 		"cli/ledgercmd/download.go OpenFile",
@@ -40,8 +40,8 @@ var directWriters = map[string][]string{
 	"writes a lock or a file that has no use after the end of the process": {
 		"cli/entrycmd/import_inputs.go CreateTemp",
 		"crypto/attest/virtual.go OpenFile",
-		"managed/backup/disks.go Create",
-		"managed/backup/nodes.go CreateTemp",
+		"managed/backup/nodefiles/disks.go Create",
+		"managed/backup/nodefiles/nodes.go CreateTemp",
 		"managed/browse/run.go CreateTemp",
 		"managed/server/server.go OpenFile",
 		"store/filelock",

@@ -15,6 +15,7 @@ import (
 	"synod/internal/managed/armclient"
 	"synod/internal/managed/azure"
 	"synod/internal/managed/backup"
+	"synod/internal/managed/backup/backupstore"
 	"synod/internal/managed/model"
 )
 
@@ -106,9 +107,9 @@ versioning hides the files until its own rules remove them (synod backup list
 }
 
 // openStore opens an existing store without the server, which alone knows the names of stores.
-func openStore(address string) (backup.Store, error) {
+func openStore(address string) (backupstore.Store, error) {
 	if knownToServer.MatchString(address) {
 		return nil, errors.New("only the server knows stores by name: use a file: or s3: address; store:default is file:///DATA/backups, where DATA is the server's data directory")
 	}
-	return backup.Policy{Roots: []string{"/"}, S3: true, MustExist: true, Ambient: true}.Open(address)
+	return backupstore.Policy{Roots: []string{"/"}, S3: true, MustExist: true, Ambient: true}.Open(address)
 }

@@ -19,6 +19,7 @@ import (
 	"synod/internal/cli/command"
 	"synod/internal/cli/verdict"
 	"synod/internal/managed/backup"
+	"synod/internal/managed/backup/backupstore"
 	"synod/internal/managed/model"
 	"synod/internal/store/wholefile"
 	"synod/internal/verify/ledgercheck"
@@ -95,7 +96,7 @@ can read them. After an interruption, it continues.` + whereHelp,
 			}
 			return v.printServerCheck(found)
 		}
-		st, err := openStore(backup.AddressAsOf(argv[0], asOf.Time))
+		st, err := openStore(backupstore.AddressAsOf(argv[0], asOf.Time))
 		if err != nil {
 			return command.Usagef(cmd, "%w", err)
 		}
@@ -136,7 +137,7 @@ func (v *backupVerifier) downloaded(ctx context.Context, path string) error {
 }
 
 // stored verifies a backup in a store on this machine, and records the result there.
-func (v *backupVerifier) stored(ctx context.Context, st backup.Store, name string) error {
+func (v *backupVerifier) stored(ctx context.Context, st backupstore.Store, name string) error {
 	if v.keyless != nil {
 		return v.keyless
 	}
@@ -153,7 +154,7 @@ func (v *backupVerifier) stored(ctx context.Context, st backup.Store, name strin
 	})
 }
 
-func (v *backupVerifier) fetch(ctx context.Context, st backup.Store, name string) (*backup.Check, error) {
+func (v *backupVerifier) fetch(ctx context.Context, st backupstore.Store, name string) (*backup.Check, error) {
 	o := backup.Options{Trusted: v.keys.list, TrustFile: v.keys.file, WithoutKey: v.keys.source == "", Around: v.check.Around}
 	switch {
 	case v.to != "":

@@ -16,6 +16,7 @@ import (
 	"synod/internal/cli/command"
 	"synod/internal/lab/testkit"
 	"synod/internal/managed/backup"
+	"synod/internal/managed/backup/nodefiles"
 	"synod/internal/store/ledger"
 )
 
@@ -31,7 +32,7 @@ func newStoredBackups(t *testing.T) storedBackups {
 	testkit.NoError(t, os.CopyFS(files, os.DirFS("../../store/ledger/testdata/ledger")))
 	st := testkit.Must(openStore("file://" + s.dir))
 	write := func(name string) {
-		testkit.Must(backup.Append(t.Context(), st, name, backup.Dirs{Ledgers: []string{files}}, backup.About{Now: time.Now()}))
+		testkit.Must(backup.Append(t.Context(), st, name, nodefiles.Dirs{Ledgers: []string{files}}, backup.About{Now: time.Now()}))
 	}
 	write("whole")
 	chunks, _, err := ledger.List(files)
@@ -128,7 +129,7 @@ func TestCheckpointOutlastsThePiecesOfABackup(t *testing.T) {
 	s.wantOutput(append([]string{"whole"}, options...), history, "the checkpoint stands in")
 
 	s.wantOutput([]string{"whole", "--to", joined})
-	m = testkit.Must(backup.Append(t.Context(), st, "joined", backup.Dirs{Ledgers: []string{filepath.Join(joined, "ledger")}}, backup.About{Now: time.Now()}))
+	m = testkit.Must(backup.Append(t.Context(), st, "joined", nodefiles.Dirs{Ledgers: []string{filepath.Join(joined, "ledger")}}, backup.About{Now: time.Now()}))
 	if len(m.Files) != 3 {
 		t.Fatalf("got %v, want two files and the joined pieces", m.Files)
 	}

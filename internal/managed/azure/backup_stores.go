@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"synod/internal/managed/api"
-	"synod/internal/managed/backup"
+	"synod/internal/managed/backup/backupstore"
 	"synod/internal/managed/model"
 )
 
@@ -78,7 +78,7 @@ func (s *Server) storesFor(c *call, named string, asOf time.Time, networks ...st
 		}
 	}
 	var f api.Faults
-	last := backup.AddressAsOf(named, asOf)
+	last := backupstore.AddressAsOf(named, asOf)
 	s.checkTarget(last, "uri", &f)
 	// On Kubernetes there may be no default store, and elsewhere it may have no versions.
 	if err := f.Err(); err == nil {
@@ -119,11 +119,11 @@ func (s *Server) withFinalStores(c *call, addresses []string, name string) ([]st
 // storesOf returns the store of a network's schedule, and that of its last backup.
 func (s *Server) storesOf(n model.Network, asOf time.Time) (addresses []string) {
 	if own := n.Desired.Backup.Target; own != "" {
-		addresses = append(addresses, backup.AddressAsOf(own, asOf))
+		addresses = append(addresses, backupstore.AddressAsOf(own, asOf))
 	}
 	// The status has no keys, so an s3: address in it is of no use.
 	if last := n.Status.LastBackup; last != nil && last.Target != "" && !strings.HasPrefix(last.Target, "s3:") {
-		address := backup.AddressAsOf(last.Target, asOf)
+		address := backupstore.AddressAsOf(last.Target, asOf)
 		if s.CheckTarget == nil || s.CheckTarget(address) == nil {
 			addresses = append(addresses, address)
 		}

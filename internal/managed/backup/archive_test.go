@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"net/http"
 	"net/http/httptest"
 	"os"
 	"path/filepath"
@@ -20,15 +19,17 @@ import (
 
 	"synod/internal/base/progress"
 	"synod/internal/base/sha256hex"
+	"synod/internal/managed/backup/backupstore"
+	"synod/internal/managed/backup/nodefiles"
 	"synod/internal/store/ledger"
 )
 
 // ccfLedger is a ledger that CCF wrote.
 const ccfLedger = "../../store/check/testdata/ledger"
 
-func stores(t *testing.T) map[string]Store {
+func stores(t *testing.T) map[string]backupstore.Store {
 	t.Helper()
-	dir, err := OpenDir(t.TempDir())
+	dir, err := backupstore.OpenDir(t.TempDir())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -38,21 +39,21 @@ func stores(t *testing.T) map[string]Store {
 	}
 	server := httptest.NewServer(gofakes3.New(backend).Server())
 	t.Cleanup(server.Close)
-	s3, err := OpenS3(S3{
+	s3, err := backupstore.OpenS3(backupstore.S3{
 		Endpoint: strings.TrimPrefix(server.URL, "http://"), Plain: true, Bucket: "networks", Prefix: "team/a",
 		Region: "us-east-1", AccessKey: "key", SecretKey: "a secret",
 	})
 	if err != nil {
 		t.Fatal(err)
 	}
-	return map[string]Store{"directory": dir, "s3": s3}
+	return map[string]backupstore.Store{"directory": dir, "s3": s3}
 }
 
 // source is the committed chunks of CCF's ledger up to the last that ends at
 // or before an entry, in a new directory.
-func source(t *testing.T, names ...string) Dirs {
+func source(t *testing.T, names ...string) nodefiles.Dirs {
 	t.Helper()
-	src := Dirs{Ledgers: []string{t.TempDir()}, Snapshots: []string{t.TempDir()}}
+	src := nodefiles.Dirs{Ledgers: []string{t.TempDir()}, Snapshots: []string{t.TempDir()}}
 	for _, n := range names {
 		b, err := os.ReadFile(filepath.Join(ccfLedger, n))
 		if err != nil {
@@ -88,56 +89,6 @@ func committedNames(t *testing.T) (names []string) {
 var anyLedger = Options{WithoutKey: true, Sparse: true, opaqueSnapshots: true}
 
 var about = About{Verification: anyLedger, Network: "/networks/bank", Now: time.Date(2026, 5, 1, 0, 0, 0, 0, time.UTC)}
-
-func TestStoresKeepListAndDeleteObjects(t *testing.T) {
-	for name, st := range stores(t) {
-		t.Run(name, func(t *testing.T) {
-			ctx := t.Context()
-			store(t, st, "a", []byte("text"))
-			if got := get(t, st, "a"); string(got) != "text" {
-				t.Errorf("gave back %q", got)
-			}
-			if err := st.Delete(ctx, "a"); err != nil {
-				t.Fatal(err)
-			}
-			if _, err := st.Get(ctx, "b/none"); !errors.Is(err, ErrNotFound) {
-				t.Errorf("get of what is not there: %v", err)
-			}
-			for _, key := range []string{"b/2", "b/1", "bc/3"} {
-				if err := st.Put(ctx, key, strings.NewReader(key), int64(len(key))); err != nil {
-					t.Fatal(err)
-				}
-			}
-			found, err := st.List(ctx, "b/")
-			if err != nil || len(found) != 2 || found[0].Key != "b/1" || found[1].SizeBytes != 3 {
-				t.Errorf("list: %v, %v", found, err)
-			}
-			if dirs, err := st.Dirs(ctx); err != nil || !slices.Equal(dirs, []string{"b", "bc"}) {
-				t.Errorf("directories: %v, %v", dirs, err)
-			}
-			for _, key := range []string{"", "/etc/passwd", "../../x", "a/../../x", "a//b", `a\b`} {
-				if err := st.Put(ctx, key, strings.NewReader(""), 0); err == nil {
-					t.Errorf("key %q was taken", key)
-				}
-			}
-			if err := st.Delete(ctx, "b/1"); err != nil {
-				t.Fatal(err)
-			}
-			if err := st.Delete(ctx, "b/1"); err != nil {
-				t.Errorf("second delete: %v", err)
-			}
-			if err := st.Put(ctx, "short", strings.NewReader("abc"), 5); err == nil {
-				t.Error("a short object was stored")
-			}
-			if _, err := st.Get(ctx, "short"); !errors.Is(err, ErrNotFound) {
-				t.Errorf("half an object is there: %v", err)
-			}
-			if strings.Contains(st.String(), "secret") {
-				t.Error("the store shows its secret")
-			}
-		})
-	}
-}
 
 // TestExtendedBackupVerifies makes a backup, lets it grow, fetches it and verifies it.
 func TestExtendedBackupVerifies(t *testing.T) {
@@ -191,7 +142,7 @@ func TestExtendedBackupVerifies(t *testing.T) {
 			if left, _ := st.List(ctx, ""); len(left) != 0 {
 				t.Errorf("left after delete: %v", left)
 			}
-			if err := Delete(ctx, st, "bank-1"); !errors.Is(err, ErrNotFound) {
+			if err := Delete(ctx, st, "bank-1"); !errors.Is(err, backupstore.ErrNotFound) {
 				t.Errorf("second delete: %v", err)
 			}
 		})
@@ -200,7 +151,7 @@ func TestExtendedBackupVerifies(t *testing.T) {
 
 // TestDamagedOrMissingFileIsDetected flips a bit of each file of a backup in turn, and takes each away.
 func TestDamagedOrMissingFileIsDetected(t *testing.T) {
-	st, err := OpenDir(t.TempDir())
+	st, err := backupstore.OpenDir(t.TempDir())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -235,7 +186,7 @@ func TestDamagedOrMissingFileIsDetected(t *testing.T) {
 }
 
 func TestABackupUnderAnotherNameIsDamaged(t *testing.T) {
-	st, err := OpenDir(t.TempDir())
+	st, err := backupstore.OpenDir(t.TempDir())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -247,7 +198,7 @@ func TestABackupUnderAnotherNameIsDamaged(t *testing.T) {
 	}
 }
 
-func expectDamage(t *testing.T, st Store, file string) {
+func expectDamage(t *testing.T, st backupstore.Store, file string) {
 	t.Helper()
 	dir := t.TempDir()
 	_, err := Fetch(t.Context(), st, "b", dir, anyLedger)
@@ -273,7 +224,7 @@ func TestInvalidManifestsAreRefused(t *testing.T) {
 		{file("snapshots/snapshot_4_5"), "0", "committed"},
 		{`{"path":"ledger/ledger_1-4.committed","size_bytes":-1,"sha256":""}`, "4", "invalid or duplicate"},
 	} {
-		st, err := OpenDir(t.TempDir())
+		st, err := backupstore.OpenDir(t.TempDir())
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -285,7 +236,7 @@ func TestInvalidManifestsAreRefused(t *testing.T) {
 			t.Errorf("%s: list: %v, %v", c.files, broken, err)
 		}
 	}
-	st, err := OpenDir(t.TempDir())
+	st, err := backupstore.OpenDir(t.TempDir())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -302,7 +253,7 @@ func TestInvalidManifestsAreRefused(t *testing.T) {
 
 func TestIncompleteSourceIsRefused(t *testing.T) {
 	names := committedNames(t)
-	st, err := OpenDir(t.TempDir())
+	st, err := backupstore.OpenDir(t.TempDir())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -324,7 +275,7 @@ func TestIncompleteSourceIsRefused(t *testing.T) {
 // TestFaultyStoreLeavesTheBackupUnchanged: a failed or lying store leaves the backup as it was.
 func TestFaultyStoreLeavesTheBackupUnchanged(t *testing.T) {
 	names := committedNames(t)
-	good, err := OpenDir(t.TempDir())
+	good, err := backupstore.OpenDir(t.TempDir())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -356,78 +307,6 @@ func TestFaultyStoreLeavesTheBackupUnchanged(t *testing.T) {
 	}
 }
 
-func TestPolicyOpensOnlyAllowedAddresses(t *testing.T) {
-	root, other := t.TempDir(), t.TempDir()
-	if err := os.Symlink(other, filepath.Join(root, "out")); err != nil {
-		t.Fatal(err)
-	}
-	st, err := OpenDir(root)
-	if err != nil {
-		t.Fatal(err)
-	}
-	p := Policy{Named: map[string]Store{"default": st}, Roots: []string{root}, S3: true}
-	for _, a := range []string{"", "store:default", "file://" + root, "file://" + root + "/new/place", "s3://k:s@bucket/prefix?endpoint=store.example"} {
-		if _, err := p.Open(a); err != nil {
-			t.Errorf("%q: got %v, want a store", a, err)
-		}
-	}
-	for a, want := range map[string]string{
-		"store:other":                         `unknown backup store "other"`,
-		"file://" + other:                     "backup.roots",
-		"file://" + root + "/../x":            "backup.roots",
-		"file://" + root + "/out/x":           "backup.roots",
-		"file://host/share":                   "three slashes",
-		"https://a.file.example/share?sig=S":  "begins with",
-		"s3://k:s@/prefix":                    "bucket",
-		"s3://k:topsecret@b/../x":             "invalid file name",
-		"::":                                  "invalid address",
-		"s3://b?endpoint=ftp://store.example": "Endpoint",
-	} {
-		_, err := p.Open(a)
-		if err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "secret") || strings.Contains(err.Error(), "sig=") {
-			t.Errorf("%q: %v, want %q", a, err, want)
-		}
-	}
-	if _, err := (Policy{}).Open("s3://b"); err == nil {
-		t.Error("an S3 address was taken though none may be")
-	}
-}
-
-func TestS3EndpointIsAHostOrAURL(t *testing.T) {
-	asked := make(chan string, 1)
-	store := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		select {
-		case asked <- r.URL.Path:
-		default:
-		}
-		w.WriteHeader(http.StatusForbidden)
-	}))
-	defer store.Close()
-	host := strings.TrimPrefix(store.URL, "http://")
-	for _, query := range []string{"endpoint=" + host + "&insecure=true", "endpoint=http://" + host, "endpoint=http://" + host + "/"} {
-		st, err := (Policy{S3: true}).Open("s3://k:s@bucket/prefix?region=here&" + query)
-		if err != nil {
-			t.Errorf("%s: got %v, want no error", query, err)
-			continue
-		}
-		if _, err := st.List(t.Context(), ""); err == nil {
-			t.Errorf("%s: a refusal was taken for a list", query)
-		}
-		select {
-		case got := <-asked:
-			if got != "/bucket/" {
-				t.Errorf("%s: the store was asked for %s", query, got)
-			}
-		default:
-			t.Errorf("%s: the store was not asked", query)
-		}
-	}
-	st, err := (Policy{S3: true}).Open("s3://bucket?endpoint=https://store.example")
-	if err != nil || st.String() != "s3://bucket at store.example" {
-		t.Errorf("https:// gives %v, %v", st, err)
-	}
-}
-
 func FuzzManifest(f *testing.F) {
 	f.Add([]byte(`{"format":1,"name":"b","last":4,"files":[{"path":"ledger/ledger_1-4.committed","size_bytes":1,"sha256":"` + strings.Repeat("0", 64) + `"}]}`))
 	f.Fuzz(func(t *testing.T, b []byte) {
@@ -443,7 +322,7 @@ func FuzzManifest(f *testing.F) {
 	})
 }
 
-func get(t *testing.T, st Store, key string) []byte {
+func get(t *testing.T, st backupstore.Store, key string) []byte {
 	t.Helper()
 	r, err := st.Get(t.Context(), key)
 	if err != nil {
@@ -457,7 +336,7 @@ func get(t *testing.T, st Store, key string) []byte {
 	return b
 }
 
-func store(t *testing.T, st Store, key string, b []byte) {
+func store(t *testing.T, st backupstore.Store, key string, b []byte) {
 	t.Helper()
 	if err := st.Put(t.Context(), key, bytes.NewReader(b), int64(len(b))); err != nil {
 		t.Fatal(err)
@@ -465,7 +344,7 @@ func store(t *testing.T, st Store, key string, b []byte) {
 }
 
 type counting struct {
-	Store
+	backupstore.Store
 	puts int
 }
 
@@ -476,7 +355,7 @@ func (c *counting) Put(ctx context.Context, key string, r io.ReaderAt, size int6
 
 // faulty fails the write of a number, or stores something else.
 type faulty struct {
-	Store
+	backupstore.Store
 	at, n int
 	lie   bool
 }
@@ -498,11 +377,11 @@ func (f *faulty) Put(ctx context.Context, key string, r io.ReaderAt, size int64)
 }
 
 func TestCOSEOnlyBackup(t *testing.T) {
-	st, err := OpenDir(t.TempDir())
+	st, err := backupstore.OpenDir(t.TempDir())
 	if err != nil {
 		t.Fatal(err)
 	}
-	src := Dirs{Ledgers: []string{"../../store/check/testdata/cose-only"}, Snapshots: []string{t.TempDir()}}
+	src := nodefiles.Dirs{Ledgers: []string{"../../store/check/testdata/cose-only"}, Snapshots: []string{t.TempDir()}}
 	if _, err := Append(t.Context(), st, "b", src, about); err != nil {
 		t.Fatal(err)
 	}

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"synod/internal/managed/backup/backupstore"
 )
 
 // Entry is a backup in a store, with what is known of its damage.
@@ -19,7 +21,7 @@ type Entry struct {
 
 // Look returns the entry of a backup. It reads none of the backup's files. The error wraps ErrNotFound if the
 // backup does not exist, and ErrLaterFormat if this release cannot judge it.
-func Look(ctx context.Context, st Store, name string) (Entry, error) {
+func Look(ctx context.Context, st backupstore.Store, name string) (Entry, error) {
 	m, err := Read(ctx, st, name)
 	if errors.Is(err, ErrDamaged) && !errors.Is(err, ErrLaterFormat) {
 		e := Entry{Name: name, Damage: reasonOf(name, err)}
@@ -44,7 +46,7 @@ func (e Entry) MayBelongTo(network string) bool {
 
 // List returns all backups in a store, newest first, the damaged ones too. unread has an error for
 // each backup that the store does not send, or that needs a later release.
-func List(ctx context.Context, st Store) (backups []Entry, unread []error, err error) {
+func List(ctx context.Context, st backupstore.Store) (backups []Entry, unread []error, err error) {
 	names, err := st.Dirs(ctx)
 	if err != nil {
 		return nil, nil, err
@@ -55,7 +57,7 @@ func List(ctx context.Context, st Store) (backups []Entry, unread []error, err e
 		}
 		e, err := Look(ctx, st, name)
 		switch {
-		case errors.Is(err, ErrNotFound): // not complete yet, or deleted meanwhile
+		case errors.Is(err, backupstore.ErrNotFound): // not complete yet, or deleted meanwhile
 		case err != nil:
 			unread = append(unread, err)
 		default:

@@ -9,6 +9,8 @@ import (
 
 	"synod/internal/base/progress"
 	"synod/internal/crypto/identity"
+	"synod/internal/managed/backup/backupstore"
+	"synod/internal/managed/backup/nodefiles"
 )
 
 // A recovery or a sealed resume may drop committed entries, and write others under the same numbers, even in a file
@@ -33,7 +35,7 @@ func (prunedError) Is(target error) bool { return target == ErrCut } //nolint:er
 
 // ContinuesIn returns ErrCut or ErrBehind, unless a source has the backup's last ledger file. service is the certificate
 // of the source. If it is the backup's, a source with only later files passes too: its nodes have joined from a snapshot.
-func (m *Manifest) ContinuesIn(ctx context.Context, st Store, src Source, service string) error {
+func (m *Manifest) ContinuesIn(ctx context.Context, st backupstore.Store, src nodefiles.Source, service string) error {
 	if m.Open != 0 {
 		found, err := m.lastPieceIsIn(ctx, src)
 		if found || err != nil {
@@ -51,7 +53,7 @@ func (m *Manifest) ContinuesIn(ctx context.Context, st Store, src Source, servic
 		return fmt.Errorf("list the nodes' ledger files: %w", err)
 	}
 	for _, f := range slices.Backward(files) {
-		n, ok := committedChunk(f.Name)
+		n, ok := nodefiles.CommittedChunk(f.Name)
 		if !ok || n.Start > m.Last {
 			continue
 		}
@@ -88,9 +90,9 @@ func (m *Manifest) ContinuesIn(ctx context.Context, st Store, src Source, servic
 }
 
 // compareWith returns ErrCut unless a file of the nodes has the digest of f.
-func (f File) compareWith(ctx context.Context, other SourceFile) error {
+func (f File) compareWith(ctx context.Context, other nodefiles.File) error {
 	seen := metered{progress.Begin(ctx, "comparing the previous backup with the ledger", 0)}
-	r, err := other.open(ctx, seen)
+	r, err := other.OpenCounted(ctx, seen)
 	if err != nil {
 		return err
 	}
@@ -104,9 +106,9 @@ func (f File) compareWith(ctx context.Context, other SourceFile) error {
 
 // laterOnesContinueIn is ContinuesIn for the backups of m's series that go further than m. A base is older than
 // these if the server has failed to record the next one. New files must not replace theirs. objects are those of the series.
-func (m *Manifest) laterOnesContinueIn(ctx context.Context, st Store, src Source, service string, objects []Object) error {
-	isLater := func(o Object) bool {
-		n, ok := committedChunk(path.Base(o.Key))
+func (m *Manifest) laterOnesContinueIn(ctx context.Context, st backupstore.Store, src nodefiles.Source, service string, objects []backupstore.Object) error {
+	isLater := func(o backupstore.Object) bool {
+		n, ok := nodefiles.CommittedChunk(path.Base(o.Key))
 		return ok && n.End > m.Last
 	}
 	if !slices.ContainsFunc(objects, isLater) {
@@ -118,7 +120,7 @@ func (m *Manifest) laterOnesContinueIn(ctx context.Context, st Store, src Source
 	}
 	for _, c := range users {
 		other, err := Read(ctx, st, c.backup)
-		if errors.Is(err, ErrNotFound) {
+		if errors.Is(err, backupstore.ErrNotFound) {
 			continue
 		}
 		if err == nil && other.Series == m.Series && other.Last > m.Last {

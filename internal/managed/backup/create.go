@@ -14,6 +14,8 @@ import (
 
 	"synod"
 	"synod/internal/base/progress"
+	"synod/internal/managed/backup/backupstore"
+	"synod/internal/managed/backup/nodefiles"
 )
 
 // rereadAfter is how long Create takes shared files with the same size and stamp for intact.
@@ -43,7 +45,7 @@ type Created struct {
 //
 // After an error, [DropPartial] removes what was copied. Only one Create at a time may use a series. So base
 // is of a service that the network itself has run, now or before a recovery. scratch is a directory for a copy of the new files.
-func Create(ctx context.Context, st Store, name string, src Source, about About, base *Base, scratch string) (*Created, error) {
+func Create(ctx context.Context, st backupstore.Store, name string, src nodefiles.Source, about About, base *Base, scratch string) (*Created, error) {
 	if err := CheckName(name); err != nil {
 		return nil, err
 	}
@@ -102,16 +104,16 @@ func Create(ctx context.Context, st Store, name string, src Source, about About,
 
 // ownsName returns an error if something else has used the name of a new backup. Networks of two servers or
 // namespaces may have the same name, store and schedule.
-func (m *Manifest) ownsName(ctx context.Context, st Store, network string) error {
+func (m *Manifest) ownsName(ctx context.Context, st backupstore.Store, network string) error {
 	const advice = "give networks with the same name different directories in the store"
 	switch other, err := Read(ctx, st, m.Name); {
 	case err == nil && !strings.EqualFold(other.Network, network):
 		return fmt.Errorf("another network has a backup %s: %s", m.Name, advice)
-	case err != nil && !errors.Is(err, ErrNotFound):
+	case err != nil && !errors.Is(err, backupstore.ErrNotFound):
 		return err
 	}
 	r, err := st.Get(ctx, claim{m.Series, m.Name}.key())
-	if errors.Is(err, ErrNotFound) {
+	if errors.Is(err, backupstore.ErrNotFound) {
 		return fmt.Errorf("backup %s was deleted while it was being made: %s", m.Name, advice)
 	}
 	if err != nil {
@@ -121,7 +123,7 @@ func (m *Manifest) ownsName(ctx context.Context, st Store, network string) error
 }
 
 // begin claims the series of base, or a new one. It returns the backup without its new files.
-func begin(ctx context.Context, st Store, name string, src Source, about About, base *Base) (*Created, error) {
+func begin(ctx context.Context, st backupstore.Store, name string, src nodefiles.Source, about About, base *Base) (*Created, error) {
 	var c Created
 	if base != nil && base.Manifest.Network == about.Network {
 		c.Base = *base
@@ -131,7 +133,7 @@ func begin(ctx context.Context, st Store, name string, src Source, about About, 
 			return nil, err
 		}
 		err := c.Manifest.ContinuesIn(ctx, st, src, about.Service)
-		var objects []Object
+		var objects []backupstore.Object
 		if err == nil {
 			objects, err = c.inspect(ctx, st, about.Now)
 		}
@@ -141,7 +143,7 @@ func begin(ctx context.Context, st Store, name string, src Source, about About, 
 		switch {
 		case err == nil:
 			return &c, joined.dropStale(ctx, st)
-		case !errors.Is(err, ErrNotFound) && !errors.Is(err, ErrDamaged) && !errors.Is(err, ErrArchived) && !errors.Is(err, ErrCut) && !errors.Is(err, ErrBehind):
+		case !errors.Is(err, backupstore.ErrNotFound) && !errors.Is(err, ErrDamaged) && !errors.Is(err, backupstore.ErrArchived) && !errors.Is(err, ErrCut) && !errors.Is(err, ErrBehind):
 			return nil, err
 		}
 		if errors.As(err, new(*fileError)) {
@@ -156,14 +158,14 @@ func begin(ctx context.Context, st Store, name string, src Source, about About, 
 // inspect returns an error if the store no longer has the backup. It compares the sizes of all files, and
 // the digests of those that the next backup reads anyway. It compares all digests if a stamp has changed, and
 // after rereadAfter. It returns the objects of the series.
-func (b *Base) inspect(ctx context.Context, st Store, now time.Time) ([]Object, error) {
+func (b *Base) inspect(ctx context.Context, st backupstore.Store, now time.Time) ([]backupstore.Object, error) {
 	m := b.Manifest
 	stored, err := Read(ctx, st, m.Name)
 	if err != nil {
 		return nil, err
 	}
 	if stored.Series != m.Series {
-		return nil, fmt.Errorf("backup %s was replaced: %w", m.Name, ErrNotFound)
+		return nil, fmt.Errorf("backup %s was replaced: %w", m.Name, backupstore.ErrNotFound)
 	}
 	files, _, err := m.contents(ctx, st, 1)
 	if err != nil {
@@ -198,11 +200,11 @@ func (b *Base) inspect(ctx context.Context, st Store, now time.Time) ([]Object, 
 }
 
 // stamps returns a digest of the stamps of the backup's ledger files and snapshot. objects are those of its series.
-func (m *Manifest) stamps(objects []Object) string {
+func (m *Manifest) stamps(objects []backupstore.Object) string {
 	snapshot, _ := m.snapshot()
 	h := sha256.New()
 	for _, o := range objects {
-		n, isChunk := committedChunk(path.Base(o.Key))
+		n, isChunk := nodefiles.CommittedChunk(path.Base(o.Key))
 		// Other backups of the series may have the same entries in files that are pruned more, or less.
 		isOwn := isChunk && n.End <= m.Last && n.Pruned <= m.Pruned && isErased(n, m.Erased.SeqNo)
 		if isOwn || o.Key == m.key(snapshot.Path) {
@@ -213,7 +215,7 @@ func (m *Manifest) stamps(objects []Object) string {
 }
 
 // unverified returns the ledger files that a verification from the checkpoint reads.
-func (b *Base) unverified(ctx context.Context, st Store) ([]File, error) {
+func (b *Base) unverified(ctx context.Context, st backupstore.Store) ([]File, error) {
 	from := synod.SeqNo(1)
 	if b.Checkpoint != nil {
 		from = b.Checkpoint.After.SeqNo + 1
@@ -224,7 +226,7 @@ func (b *Base) unverified(ctx context.Context, st Store) ([]File, error) {
 
 // verify verifies the backup from the checkpoint on, as the store has it. The digests in the manifest bind
 // the earlier files to the checkpoint.
-func (c *Created) verify(ctx context.Context, st Store, dir string, about About, copyBytes int64) error {
+func (c *Created) verify(ctx context.Context, st backupstore.Store, dir string, about About, copyBytes int64) error {
 	m := c.Manifest
 	files, err := c.unverified(ctx, st)
 	if err != nil {

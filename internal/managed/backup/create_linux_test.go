@@ -6,6 +6,8 @@ import (
 	"testing"
 
 	"synod/internal/lab/testkit"
+	"synod/internal/lab/testkit/fakenodes"
+	"synod/internal/managed/backup/backupstore"
 )
 
 // The test is not parallel, because it counts all that the process reads.
@@ -15,9 +17,9 @@ func TestFirstBackupReadsTheLedgerFiveTimes(t *testing.T) {
 		testkit.NoError(t, err)
 		return n
 	}
-	s := newFakeService(t)
-	s.start(&fakeNode{dir: source(t, committedNames(t)...).Ledgers[0]})
-	src, st := s.source(), testkit.Must(OpenDir(t.TempDir()))
+	s := fakenodes.New(t)
+	s.Start(&fakenodes.Node{Dir: source(t, committedNames(t)...).Ledgers[0]})
+	src, st := nodesOf(t, s), testkit.Must(backupstore.OpenDir(t.TempDir()))
 	before := readBytes()
 	made, err := Create(t.Context(), st, "one", src, about, nil, t.TempDir())
 	testkit.NoError(t, err)

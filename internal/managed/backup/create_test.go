@@ -19,6 +19,8 @@ import (
 
 	"synod"
 	"synod/internal/lab/testkit/tier"
+	"synod/internal/managed/backup/backupstore"
+	"synod/internal/managed/backup/nodefiles"
 	"synod/internal/verify/ledgercheck"
 )
 
@@ -55,17 +57,17 @@ func (s *memory) Get(_ context.Context, key string) (io.ReadCloser, error) {
 	}
 	b, ok := s.objects[key]
 	if !ok {
-		return nil, ErrNotFound
+		return nil, backupstore.ErrNotFound
 	}
 	s.read += len(b)
 	return io.NopCloser(bytes.NewReader(b)), nil
 }
 
-func (s *memory) List(_ context.Context, prefix string) (found []Object, err error) {
+func (s *memory) List(_ context.Context, prefix string) (found []backupstore.Object, err error) {
 	err = s.ask()
 	for _, key := range s.keys(prefix) {
 		if strings.HasPrefix(key, prefix) {
-			found = append(found, Object{Key: key, SizeBytes: int64(len(s.objects[key]))})
+			found = append(found, backupstore.Object{Key: key, SizeBytes: int64(len(s.objects[key]))})
 		}
 	}
 	return found, err
@@ -121,7 +123,7 @@ type entryFiles struct {
 	entries  [][]byte
 	about    About
 	last     int
-	snapshot *SourceFile
+	snapshot *nodefiles.File
 }
 
 func newEntryFiles(t *testing.T) *entryFiles {
@@ -145,16 +147,16 @@ func newEntryFiles(t *testing.T) *entryFiles {
 	return s
 }
 
-func (s *entryFiles) file(name string, content []byte) SourceFile {
-	return SourceFile{Name: name, SizeBytes: int64(len(content)), open: func(context.Context, io.Writer) (*os.File, error) {
+func (s *entryFiles) file(name string, content []byte) nodefiles.File {
+	return nodefiles.NewFile(name, int64(len(content)), func() (*os.File, error) {
 		if err := os.WriteFile(filepath.Join(s.dir, name), content, 0o600); err != nil {
 			return nil, err
 		}
 		return os.Open(filepath.Join(s.dir, name))
-	}}
+	})
 }
 
-func (s *entryFiles) Ledger(_ context.Context, from synod.SeqNo) (files []SourceFile, _ error) {
+func (s *entryFiles) Ledger(_ context.Context, from synod.SeqNo) (files []nodefiles.File, _ error) {
 	for i, e := range s.entries[:s.last][min(int(from)-1, s.last):] { //nolint:gosec // a few entries
 		b := append(binary.LittleEndian.AppendUint64(nil, uint64(len(e))+8), e...)
 		files = append(files, s.file(fmt.Sprintf("ledger_%d-%[1]d.committed", from+synod.SeqNo(i)), binary.LittleEndian.AppendUint32(b, 8)))
@@ -162,7 +164,7 @@ func (s *entryFiles) Ledger(_ context.Context, from synod.SeqNo) (files []Source
 	return files, nil
 }
 
-func (s *entryFiles) Snapshot(context.Context) (*SourceFile, error) { return s.snapshot, nil }
+func (s *entryFiles) Snapshot(context.Context) (*nodefiles.File, error) { return s.snapshot, nil }
 
 // grow lets the ledger go on to an entry, with a snapshot of a size just before it.
 func (s *entryFiles) grow(last, snapshotBytes int) *entryFiles {
@@ -171,7 +173,7 @@ func (s *entryFiles) grow(last, snapshotBytes int) *entryFiles {
 }
 
 // create makes a backup. Its base is that of from, which may be nil, after a round through JSON.
-func (s *entryFiles) create(st Store, name string, from *Created) (*Created, error) {
+func (s *entryFiles) create(st backupstore.Store, name string, from *Created) (*Created, error) {
 	var base *Base
 	if from != nil {
 		text, err := json.Marshal(from.Base)
@@ -182,7 +184,7 @@ func (s *entryFiles) create(st Store, name string, from *Created) (*Created, err
 	return Create(s.t.Context(), st, name, s, s.about, base, s.dir)
 }
 
-func (s *entryFiles) mustCreate(st Store, name string, from *Created) *Created {
+func (s *entryFiles) mustCreate(st backupstore.Store, name string, from *Created) *Created {
 	s.t.Helper()
 	made, err := s.create(st, name, from)
 	if err != nil {
@@ -192,7 +194,7 @@ func (s *entryFiles) mustCreate(st Store, name string, from *Created) *Created {
 }
 
 // intact fails unless all files of the backups have their digests.
-func intact(t *testing.T, st Store, names ...string) {
+func intact(t *testing.T, st backupstore.Store, names ...string) {
 	t.Helper()
 	for _, name := range names {
 		m, err := Read(t.Context(), st, name)
@@ -205,7 +207,7 @@ func intact(t *testing.T, st Store, names ...string) {
 	}
 }
 
-func mustDelete(t *testing.T, st Store, names ...string) {
+func mustDelete(t *testing.T, st backupstore.Store, names ...string) {
 	t.Helper()
 	for _, name := range names {
 		if err := Delete(t.Context(), st, name); err != nil {
@@ -218,7 +220,7 @@ func TestSecondBackupCostsWhatIsNew(t *testing.T) {
 	tier.Check(t)
 	t.Parallel()
 	st, src := newMemory(), newEntryFiles(t)
-	src.about.Service = OpenService(t.Context(), ccfLedger) // that after its recoveries
+	src.about.Service = nodefiles.OpenService(t.Context(), ccfLedger) // that after its recoveries
 	first := src.grow(145, 100_000).mustCreate(st, "one", nil)
 	st.read, st.written = 0, 0
 	second := src.grow(155, 100_000).mustCreate(st, "two", first)
@@ -260,7 +262,7 @@ func TestBaseOfACutLedgerIsNotShared(t *testing.T) {
 	t.Parallel()
 	src := newEntryFiles(t)
 	other := source(t, committedNames(t)...)
-	for name, now := range map[string]Source{"shorter": newEntryFiles(t).grow(8, 10), "other files": other} {
+	for name, now := range map[string]nodefiles.Source{"shorter": newEntryFiles(t).grow(8, 10), "other files": other} {
 		st := newMemory()
 		first := src.grow(20, 10).mustCreate(st, "one", nil)
 		second, err := Create(t.Context(), st, "two", now, src.about, &first.Base, t.TempDir())
@@ -326,11 +328,11 @@ func TestDamagedBaseIsNotShared(t *testing.T) {
 func TestFileThatWasWrittenIsReadAgain(t *testing.T) {
 	t.Parallel()
 	root := t.TempDir()
-	dir, err := OpenDir(root)
+	dir, err := backupstore.OpenDir(root)
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, st := range []Store{dir, bucket(t, func(inner http.Handler) http.HandlerFunc { return inner.ServeHTTP })} {
+	for _, st := range []backupstore.Store{dir, bucket(t, func(inner http.Handler) http.HandlerFunc { return inner.ServeHTTP })} {
 		src := newEntryFiles(t)
 		first := src.grow(2, 100_000).mustCreate(st, "one", nil)
 		src.about.Now = src.about.Now.Add(time.Hour)
@@ -371,7 +373,7 @@ func TestRecoveredServiceSharesTheFilesOfItsHistory(t *testing.T) {
 	t.Parallel()
 	st, src := newMemory(), newEntryFiles(t)
 	first := src.grow(20, 100_000).mustCreate(st, "one", nil)
-	src.about.Service = OpenService(t.Context(), ccfLedger) // that after its recoveries
+	src.about.Service = nodefiles.OpenService(t.Context(), ccfLedger) // that after its recoveries
 	second := src.grow(155, 10).mustCreate(st, "two", first)
 	if second.Manifest.Series != first.Manifest.Series || len(st.keys("ledger_1-")) != 1 || len(second.Check.Services) < 2 {
 		t.Errorf("got %v, %v, with %d services, want one copy of the files from before the recovery", st.keys("ledger_1-"), second.Unshared, len(second.Check.Services))
@@ -448,7 +450,7 @@ func TestDeleteFreesWhatNobodyNeeds(t *testing.T) {
 		if Delete(t.Context(), st, "one") == nil {
 			t.Errorf("request %d: no error", request)
 		}
-		if err := Delete(t.Context(), st, "one"); err != nil && !errors.Is(err, ErrNotFound) {
+		if err := Delete(t.Context(), st, "one"); err != nil && !errors.Is(err, backupstore.ErrNotFound) {
 			t.Fatal(err)
 		}
 		if intact(t, st, "two"); len(st.keys("snapshot_")) != 1 {
@@ -488,7 +490,7 @@ func TestBackupsOfReleasesAreFetchedAndExtended(t *testing.T) {
 	for _, release := range []string{"0.1.0", "0.2.0"} {
 		root := t.TempDir()
 		err := os.CopyFS(root, os.DirFS("../../../e2e/managed/testdata/release-"+release+"/data/backups"))
-		st, openErr := OpenDir(root)
+		st, openErr := backupstore.OpenDir(root)
 		if err := errors.Join(err, openErr); err != nil {
 			t.Fatal(err)
 		}

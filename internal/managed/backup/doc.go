@@ -1,6 +1,6 @@
 // Package backup copies the ledger and the snapshots of a network to a store outside the
-// machines that run it: a directory, or a service with the S3 protocol. It reads them from the
-// running nodes, or from directories.
+// machines that run it: a directory, or a service with the S3 protocol. Package backupstore has these
+// stores, and package nodefiles reads the files from running nodes, or from their disks.
 //
 // What it is not: it does not start nodes, change a network, or decide when to make a backup
 // (package provision does). It does not decrypt private data. A backup is as public,
@@ -43,10 +43,7 @@
 //
 // The package starts no goroutine of its own.
 //
-// Reading order: store.go, dir.go, s3.go, s3retry.go, s3body.go, presign.go, presign_read.go, open.go (the stores);
-// source.go, nodes.go, nodes_list.go, nodes_prefix.go (the nodes' files); manifest.go, lists.go, write.go, pieces.go,
-// pieces_join.go, resume.go, create.go, pruned.go, pruned_check.go, erased.go,
-// continues.go, series.go, lock.go, read.go, download.go, tar.go (the backups); verify.go, verify_snapshot.go, check.go
-// (their verification); mark.go, catalog.go, scrub.go (their damage);
-// tip.go, damaged.go, disks.go (the ledger to recover from).
+// Reading order: manifest.go, lists.go, write.go, pieces.go, pieces_join.go, resume.go, create.go, pruned.go,
+// pruned_check.go, erased.go, continues.go, series.go, lock.go, hidden.go, read.go, download.go, tar.go, lend.go (the
+// backups); verify.go, verify_snapshot.go, check.go (their verification); mark.go, catalog.go, scrub.go (their damage).
 package backup

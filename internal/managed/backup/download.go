@@ -10,6 +10,8 @@ import (
 	"slices"
 
 	"synod/internal/base/progress"
+	"synod/internal/managed/backup/backupstore"
+	"synod/internal/managed/backup/copying"
 	"synod/internal/store/wholefile"
 )
 
@@ -56,7 +58,7 @@ func dropDownload(dir string) error {
 }
 
 // download copies files of the backup to a directory that beginDownload has prepared.
-func (m *Manifest) download(ctx context.Context, st Store, files []File, dir string) error {
+func (m *Manifest) download(ctx context.Context, st backupstore.Store, files []File, dir string) error {
 	meter := progress.Begin(ctx, "downloading the backup", sizeOf(nil, files))
 	for _, f := range slices.Backward(files) { // the snapshot first: a continuous backup replaces it
 		if err := m.downloadFile(ctx, st, f, filepath.Join(dir, filepath.FromSlash(f.Path)), metered{meter}); err != nil {
@@ -66,11 +68,11 @@ func (m *Manifest) download(ctx context.Context, st Store, files []File, dir str
 	return nil
 }
 
-func (m *Manifest) downloadFile(ctx context.Context, st Store, f File, to string, seen io.Writer) error {
+func (m *Manifest) downloadFile(ctx context.Context, st backupstore.Store, f File, to string, seen io.Writer) error {
 	return wholefile.InPlace(filepath.Clean(to), os.O_RDWR|os.O_APPEND, 0o600, func(out *os.File) error {
 		info, err := out.Stat()
 		if err == nil && info.Size() < f.SizeBytes {
-			err = needRoom(filepath.Dir(to), f.SizeBytes-info.Size())
+			err = copying.NeedRoom(filepath.Dir(to), f.SizeBytes-info.Size())
 		}
 		if err != nil {
 			return err
@@ -86,7 +88,7 @@ func (m *Manifest) downloadFile(ctx context.Context, st Store, f File, to string
 }
 
 // complete adds the rest of a file to the first have bytes in out, and checks the whole.
-func (m *Manifest) complete(ctx context.Context, st Store, f File, out *os.File, have int64, seen io.Writer) error {
+func (m *Manifest) complete(ctx context.Context, st backupstore.Store, f File, out *os.File, have int64, seen io.Writer) error {
 	first := io.NewSectionReader(out, 0, have)
 	if have > 0 && have >= f.SizeBytes {
 		return m.checkFile(ctx, f, first, seen)

@@ -10,11 +10,12 @@ import (
 	"testing"
 
 	"synod/internal/base/progress"
+	"synod/internal/managed/backup/backupstore"
 )
 
 // breaking is a store whose ledger files end with an error after a number of bytes in all.
 type breaking struct {
-	Store
+	backupstore.Store
 	left int
 }
 

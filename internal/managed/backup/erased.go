@@ -10,6 +10,8 @@ import (
 	"strings"
 
 	"synod"
+	"synod/internal/managed/backup/backupstore"
+	"synod/internal/managed/backup/nodefiles"
 )
 
 // The backups of a series can be pruned to different entries. A file that has transactions which all of them lack is
@@ -18,7 +20,7 @@ import (
 // erasedIn returns up to which entry an object has no transaction of an application, and no row that one has deleted. ok is false
 // if it has none at all.
 func erasedIn(key string) (upTo synod.SeqNo, ok bool) {
-	n, isChunk := committedChunk(path.Base(key))
+	n, isChunk := nodefiles.CommittedChunk(path.Base(key))
 	if isChunk {
 		return max(n.Start-1, n.Pruned), n.Pruned < n.End
 	}
@@ -32,11 +34,11 @@ func isOutdated(key string, erased synod.SeqNo) bool {
 }
 
 // dropOutdated removes the outdated files of a series. users are all its claims.
-func dropOutdated(ctx context.Context, st Store, users []claim) error {
+func dropOutdated(ctx context.Context, st backupstore.Store, users []claim) error {
 	var all []*Manifest
 	for _, c := range users {
 		m, err := Read(ctx, st, c.backup)
-		if errors.Is(err, ErrNotFound) || errors.Is(err, ErrDamaged) || errors.Is(err, ErrArchived) {
+		if errors.Is(err, backupstore.ErrNotFound) || errors.Is(err, ErrDamaged) || errors.Is(err, backupstore.ErrArchived) {
 			return nil // the backup may be running, and may have begun with the files of one that is gone
 		}
 		if err != nil {
@@ -51,7 +53,7 @@ func dropOutdated(ctx context.Context, st Store, users []claim) error {
 }
 
 // dropOutdatedOf is dropOutdated for the backups that have their files in one directory. It leaves locked files for a later call.
-func dropOutdatedOf(ctx context.Context, st Store, users []*Manifest) error {
+func dropOutdatedOf(ctx context.Context, st backupstore.Store, users []*Manifest) error {
 	if len(users) == 0 {
 		return nil
 	}
@@ -63,7 +65,7 @@ func dropOutdatedOf(ctx context.Context, st Store, users []*Manifest) error {
 	if err != nil {
 		return err
 	}
-	if !slices.ContainsFunc(objects, func(o Object) bool { return isOutdated(o.Key, erased) }) {
+	if !slices.ContainsFunc(objects, func(o backupstore.Object) bool { return isOutdated(o.Key, erased) }) {
 		return nil
 	}
 	// A manifest that is wrong about its own files must not cost them.
@@ -77,19 +79,19 @@ func dropOutdatedOf(ctx context.Context, st Store, users []*Manifest) error {
 			used[m.key(f.Path)] = true
 		}
 	}
-	objects = slices.DeleteFunc(objects, func(o Object) bool { return used[o.Key] })
+	objects = slices.DeleteFunc(objects, func(o backupstore.Object) bool { return used[o.Key] })
 	lists, err := outdatedLists(ctx, st, objects, erased)
 	if err != nil {
 		return err
 	}
-	files := slices.DeleteFunc(objects, func(o Object) bool { return !isOutdated(o.Key, erased) })
+	files := slices.DeleteFunc(objects, func(o backupstore.Object) bool { return !isOutdated(o.Key, erased) })
 	return deleteUnlocked(ctx, st, slices.Concat(lists, files))
 }
 
 // outdatedLists returns the lists among some objects that lead to an outdated file. They have only names, but each move
 // of the horizon leaves new ones. Any other list may be that of a failed backup, which the next one is storing again.
-func outdatedLists(ctx context.Context, st Store, objects []Object, erased synod.SeqNo) (outdated []Object, err error) {
-	later := map[string][]Object{} // by the name of the list before them
+func outdatedLists(ctx context.Context, st backupstore.Store, objects []backupstore.Object, erased synod.SeqNo) (outdated []backupstore.Object, err error) {
+	later := map[string][]backupstore.Object{} // by the name of the list before them
 	for _, o := range objects {
 		if path.Base(path.Dir(o.Key)) != listDir {
 			continue
@@ -114,9 +116,9 @@ func outdatedLists(ctx context.Context, st Store, objects []Object, erased synod
 }
 
 // peekList reads a list that no manifest leads to. It is empty if it is gone or damaged.
-func peekList(ctx context.Context, st Store, key string) (list, error) {
+func peekList(ctx context.Context, st backupstore.Store, key string) (list, error) {
 	r, err := st.Get(ctx, key)
-	if errors.Is(err, ErrNotFound) {
+	if errors.Is(err, backupstore.ErrNotFound) {
 		return list{}, nil
 	}
 	if err != nil {
@@ -159,23 +161,23 @@ func (r *Remains) lower(to Erased, holder string) {
 
 // Erase removes a network's outdated files, which a running backup or a lock may have kept. It then finds out how far the store
 // is erased, at most up to wanted. What a bucket keeps after its deletion counts too. It believes what the store says.
-func Erase(ctx context.Context, st Store, owner Owner, wanted Erased) (Remains, error) {
+func Erase(ctx context.Context, st backupstore.Store, owner Owner, wanted Erased) (Remains, error) {
 	found := Remains{Erased: wanted}
-	seen, err := widestView(ctx, st)
+	seen, err := backupstore.WidestView(ctx, st)
 	if err != nil {
 		return found, err
 	}
-	found.MayHide = seen.mayHide
+	found.MayHide = seen.MayHide
 	dirs := []string{sharedDir + seriesPrefix(owner.Network)}
 	var foreign, explained []string
-	for _, name := range seen.dirs {
+	for _, name := range seen.TopDirs {
 		if CheckName(name) != nil || !owner.Named(name) {
 			continue
 		}
 		found.Objects++
-		m, holder, err := readAnyVersion(ctx, st, name, seen.hasVersions)
+		m, holder, err := readAnyVersion(ctx, st, name, seen.HasVersions)
 		switch {
-		case errors.Is(err, ErrNotFound), errors.Is(err, ErrDamaged) && !errors.Is(err, ErrLaterFormat): // its files tell
+		case errors.Is(err, backupstore.ErrNotFound), errors.Is(err, ErrDamaged) && !errors.Is(err, ErrLaterFormat): // its files tell
 			dirs = append(dirs, name+"/")
 		case err != nil:
 			return found, err
@@ -211,7 +213,7 @@ func Erase(ctx context.Context, st Store, owner Owner, wanted Erased) (Remains, 
 		if err != nil {
 			return found, err
 		}
-		uploads, err := uploadsIn(ctx, st, dir)
+		uploads, err := backupstore.UploadsIn(ctx, st, dir)
 		if err != nil {
 			return found, err
 		}
@@ -223,13 +225,13 @@ func Erase(ctx context.Context, st Store, owner Owner, wanted Erased) (Remains, 
 			}
 		}
 		for _, u := range uploads {
-			upTo, has := holds(u.key)
-			if has && u.idle {
-				err = u.abort()
+			upTo, has := holds(u.Key)
+			if has && u.Idle {
+				err = u.Abort()
 				has = err != nil
 			}
 			if has {
-				found.lower(Erased{SeqNo: upTo}, "an unfinished copy of the file "+u.key)
+				found.lower(Erased{SeqNo: upTo}, "an unfinished copy of the file "+u.Key)
 			}
 		}
 	}
@@ -241,9 +243,9 @@ func isSeriesOf(dir, network string) bool {
 }
 
 // readAnyVersion is Read, also for a backup that a bucket keeps after its deletion. It names the backup for people.
-func readAnyVersion(ctx context.Context, st Store, name string, hasVersions bool) (m *Manifest, shown string, err error) {
+func readAnyVersion(ctx context.Context, st backupstore.Store, name string, hasVersions bool) (m *Manifest, shown string, err error) {
 	m, err = Read(ctx, st, name)
-	if !errors.Is(err, ErrNotFound) || !hasVersions {
+	if !errors.Is(err, backupstore.ErrNotFound) || !hasVersions {
 		return m, "the backup " + name, err
 	}
 	last, err := LastVersion(ctx, st, name)
@@ -251,7 +253,7 @@ func readAnyVersion(ctx context.Context, st Store, name string, hasVersions bool
 }
 
 // dropAllOutdated removes the outdated files of a network's series, and of its backups in dirs that share none.
-func dropAllOutdated(ctx context.Context, st Store, owner Owner, dirs []string) error {
+func dropAllOutdated(ctx context.Context, st backupstore.Store, owner Owner, dirs []string) error {
 	all, err := claims(ctx, st, func(c claim) bool { return strings.HasPrefix(c.series, seriesPrefix(owner.Network)) })
 	if err != nil {
 		return err

@@ -5,12 +5,14 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"synod/internal/managed/backup/backupstore"
 )
 
 // Expiry returns when a lifecycle rule of the store removes the first ledger file of a backup, or zero. That is the
 // file which earlier backups have stored first.
-func Expiry(ctx context.Context, st Store, m *Manifest) (time.Time, error) {
-	locker, ok := st.(Locker)
+func Expiry(ctx context.Context, st backupstore.Store, m *Manifest) (time.Time, error) {
+	locker, ok := st.(backupstore.Locker)
 	if !ok {
 		return time.Time{}, nil
 	}

@@ -13,6 +13,9 @@ import (
 	"synod"
 	"synod/internal/base/progress"
 	"synod/internal/base/sha256hex"
+	"synod/internal/managed/backup/backupstore"
+	"synod/internal/managed/backup/copying"
+	"synod/internal/managed/backup/nodefiles"
 )
 
 // A manifest is written for each backup, so it must not grow with the ledger. It has only the newest ledger
@@ -25,9 +28,6 @@ const (
 	listFilesMax     = 1000
 	// listLimit bounds a list, in bytes.
 	listLimit = 1 << 20
-	// filesMax bounds the files of a backup, and so the memory for a hostile one. It is one file a
-	// minute for 30 years.
-	filesMax = 1 << 24
 )
 
 // Earlier leads to a list of ledger files. The numbers cover this list and all before it.
@@ -63,7 +63,7 @@ func countOf(earlier *Earlier, files []File) int {
 }
 
 // fold moves ledger files to new lists if they are too many for the manifest, and returns the rest.
-func (m *Manifest) fold(ctx context.Context, st Store, chunks []File) ([]File, error) {
+func (m *Manifest) fold(ctx context.Context, st backupstore.Store, chunks []File) ([]File, error) {
 	if len(chunks) <= manifestFilesMax {
 		return chunks, nil
 	}
@@ -87,7 +87,7 @@ func (m *Manifest) fold(ctx context.Context, st Store, chunks []File) ([]File, e
 
 // contents returns the snapshots of a backup, its ledger files with entries from the sequence number from on,
 // and the lists that have some of these. The ledger files are in order.
-func (m *Manifest) contents(ctx context.Context, st Store, from synod.SeqNo) (files, lists []File, err error) {
+func (m *Manifest) contents(ctx context.Context, st backupstore.Store, from synod.SeqNo) (files, lists []File, err error) {
 	parts, count := [][]File{m.Files}, 0
 	var meter *progress.Meter
 	for e := m.Earlier; e != nil && e.Last >= from; {
@@ -98,8 +98,8 @@ func (m *Manifest) contents(ctx context.Context, st Store, from synod.SeqNo) (fi
 		if err != nil {
 			return nil, nil, err
 		}
-		if count += len(l.Files); count > filesMax {
-			return nil, nil, fmt.Errorf("backup %s: %w: it has more than %d files", m.Name, ErrDamaged, filesMax)
+		if count += len(l.Files); count > copying.FilesMax {
+			return nil, nil, fmt.Errorf("backup %s: %w: it has more than %d files", m.Name, ErrDamaged, copying.FilesMax)
 		}
 		meter.Add(size)
 		parts, lists = append(parts, l.Files), append(lists, File{Path: e.path(), SizeBytes: size, SHA256: e.SHA256})
@@ -107,13 +107,13 @@ func (m *Manifest) contents(ctx context.Context, st Store, from synod.SeqNo) (fi
 	}
 	slices.Reverse(parts)
 	return slices.DeleteFunc(slices.Concat(parts...), func(f File) bool {
-		n, ok := committedChunk(path.Base(f.Path))
+		n, ok := nodefiles.CommittedChunk(path.Base(f.Path))
 		return ok && n.End < from
 	}), lists, nil
 }
 
 // readList reads the list to which e leads, and returns its size in bytes.
-func (m *Manifest) readList(ctx context.Context, st Store, e *Earlier) (l list, size int64, err error) {
+func (m *Manifest) readList(ctx context.Context, st backupstore.Store, e *Earlier) (l list, size int64, err error) {
 	r, err := m.open(ctx, st, File{Path: e.path()})
 	if err != nil {
 		return l, 0, err

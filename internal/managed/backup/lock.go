@@ -8,39 +8,14 @@ import (
 	"slices"
 	"time"
 
-	"github.com/minio/minio-go/v7"
-
 	"synod"
 	"synod/internal/base/progress"
+	"synod/internal/managed/backup/backupstore"
+	"synod/internal/managed/backup/copying"
 )
 
 // lockAheadMax bounds how much longer than a manifest its files are retained.
 const lockAheadMax = 30 * 24 * time.Hour
-
-// Retention says how long a store keeps the current version of an object. It is zero without a lock.
-type Retention struct {
-	Mode  string // GOVERNANCE or COMPLIANCE
-	Until time.Time
-	// LegalHold keeps the version whatever Until says. Retain does not change it.
-	LegalHold bool
-	// Expires is when a lifecycle rule removes the object, or zero. Retain does not change it either.
-	Expires time.Time
-}
-
-func (r Retention) inForce() bool { return r.LegalHold || r.Until.After(time.Now()) }
-
-// errRetentionDenied means that a permission is missing, or that a bucket policy limits the retention. S3
-// responds to both in the same way.
-var errRetentionDenied = errors.New("give the credentials the permission s3:PutObjectRetention, and check that no bucket policy " +
-	"sets s3:object-lock-remaining-retention-days below the default retention")
-
-// Locker is a store that may have Object Lock.
-type Locker interface {
-	// Retention returns the retention of an object.
-	Retention(ctx context.Context, key string) (Retention, error)
-	// Retain sets it.
-	Retain(ctx context.Context, key string, r Retention) error
-}
 
 // Locked says that the files of a backup up to the entry Last are retained until a time. Like a [Base], it
 // must not rest on the store's word.
@@ -65,7 +40,7 @@ func (l Locked) from(m *Manifest) synod.SeqNo {
 //
 // was is the result for the previous backup, or zero. Lock retains files for up to one more period, so
 // that most calls change only the new ones. The result is zero if the store does not retain the manifest.
-func Lock(ctx context.Context, st Store, m *Manifest, was Locked) (Locked, error) {
+func Lock(ctx context.Context, st backupstore.Store, m *Manifest, was Locked) (Locked, error) {
 	return lock(ctx, st, m, was, math.MaxInt)
 }
 
@@ -74,12 +49,12 @@ const lockStepFiles = 200
 
 // LockSome is Lock for a continuous backup, which copies nothing while its locks are extended. With many files, that
 // would take hours. So each call retains the new files, and only some of the earlier ones. Call it until Rest is nil.
-func LockSome(ctx context.Context, st Store, m *Manifest, was Locked) (Locked, error) {
+func LockSome(ctx context.Context, st backupstore.Store, m *Manifest, was Locked) (Locked, error) {
 	return lock(ctx, st, m, was, lockStepFiles)
 }
 
-func lock(ctx context.Context, st Store, m *Manifest, was Locked, stepFiles int) (Locked, error) {
-	locker, ok := st.(Locker)
+func lock(ctx context.Context, st backupstore.Store, m *Manifest, was Locked, stepFiles int) (Locked, error) {
+	locker, ok := st.(backupstore.Locker)
 	if !ok {
 		return Locked{}, nil
 	}
@@ -88,8 +63,8 @@ func lock(ctx context.Context, st Store, m *Manifest, was Locked, stepFiles int)
 		return Locked{}, err
 	}
 	if !was.Until.Before(want.Until) {
-		locked, err := m.retain(ctx, st, locker, was, Retention{Mode: want.Mode, Until: was.Until}, stepFiles)
-		if !errors.Is(err, errRetentionDenied) {
+		locked, err := m.retain(ctx, st, locker, was, backupstore.Retention{Mode: want.Mode, Until: was.Until}, stepFiles)
+		if !errors.Is(err, backupstore.ErrRetentionDenied) {
 			return locked, err
 		}
 	}
@@ -99,8 +74,8 @@ func lock(ctx context.Context, st Store, m *Manifest, was Locked, stepFiles int)
 	for _, ahead := range []time.Duration{most, most / 4, most / 32, 0} {
 		// S3 takes whole seconds. Rounding up could exceed a limit that equals the default retention.
 		until := want.Until.Add(ahead).Truncate(time.Second)
-		locked, err = m.retain(ctx, st, locker, Locked{}, Retention{Mode: want.Mode, Until: until}, stepFiles)
-		if !errors.Is(err, errRetentionDenied) {
+		locked, err = m.retain(ctx, st, locker, Locked{}, backupstore.Retention{Mode: want.Mode, Until: until}, stepFiles)
+		if !errors.Is(err, backupstore.ErrRetentionDenied) {
 			break
 		}
 	}
@@ -109,7 +84,7 @@ func lock(ctx context.Context, st Store, m *Manifest, was Locked, stepFiles int)
 
 // unretained returns the files and lists that was does not cover. It stops at about stepFiles, and rest leads to the
 // others. The file with the last covered entry is included, because a new list may end with it.
-func (m *Manifest) unretained(ctx context.Context, st Store, was Locked, stepFiles int) (files []File, rest *Earlier, err error) {
+func (m *Manifest) unretained(ctx context.Context, st backupstore.Store, was Locked, stepFiles int) (files []File, rest *Earlier, err error) {
 	files, rest = slices.Clone(m.Files), m.Earlier
 	if was.Last > 0 {
 		var lists []File
@@ -119,13 +94,13 @@ func (m *Manifest) unretained(ctx context.Context, st Store, was Locked, stepFil
 		}
 		files, rest = append(files, lists...), was.Rest
 	}
-	var shown listing
+	var shown copying.Listing
 	for rest != nil && len(files) < stepFiles {
 		l, size, err := m.readList(ctx, st, rest)
 		if err != nil {
 			return nil, nil, err
 		}
-		shown.add(ctx, len(l.Files), size)
+		shown.Add(ctx, len(l.Files), size)
 		files = append(append(files, l.Files...), File{Path: rest.path(), SizeBytes: size})
 		rest = l.Earlier
 	}
@@ -133,7 +108,7 @@ func (m *Manifest) unretained(ctx context.Context, st Store, was Locked, stepFil
 }
 
 // retain extends the retention of the files that was does not cover.
-func (m *Manifest) retain(ctx context.Context, st Store, locker Locker, was Locked, want Retention, stepFiles int) (Locked, error) {
+func (m *Manifest) retain(ctx context.Context, st backupstore.Store, locker backupstore.Locker, was Locked, want backupstore.Retention, stepFiles int) (Locked, error) {
 	files, rest, err := m.unretained(ctx, st, was, stepFiles)
 	if err != nil {
 		return Locked{}, err
@@ -142,7 +117,7 @@ func (m *Manifest) retain(ctx context.Context, st Store, locker Locker, was Lock
 	for _, f := range files {
 		has, err := locker.Retention(ctx, m.key(f.Path))
 		if err == nil && has.Until.Before(want.Until) {
-			err = locker.Retain(ctx, m.key(f.Path), Retention{Mode: stricter(has.Mode, want.Mode), Until: want.Until})
+			err = locker.Retain(ctx, m.key(f.Path), backupstore.Retention{Mode: backupstore.Stricter(has.Mode, want.Mode), Until: want.Until})
 		}
 		if err != nil {
 			return Locked{}, fmt.Errorf("backup %s is complete, but Object Lock does not protect all its files until %s: %w", m.Name, want.Until.UTC().Format(time.RFC3339), err)
@@ -150,44 +125,4 @@ func (m *Manifest) retain(ctx context.Context, st Store, locker Locker, was Lock
 		meter.Add(f.SizeBytes)
 	}
 	return Locked{Until: want.Until, Last: m.Last, Open: m.Open, Rest: rest}, nil
-}
-
-// stricter returns the mode for a file that has one. A store refuses to weaken it.
-func stricter(has, want string) string {
-	if has == string(minio.Compliance) {
-		return has
-	}
-	return want
-}
-
-// Retention implements Locker. It does not use GetObjectRetention, which fails in other buckets if the
-// credentials lack this permission.
-func (s *s3Store) Retention(ctx context.Context, key string) (r Retention, err error) {
-	if err := checkKey(key); err != nil {
-		return r, err
-	}
-	info, err := s.client.StatObject(ctx, s.cfg.Bucket, s.key(key), minio.StatObjectOptions{})
-	r.LegalHold = info.Metadata.Get("X-Amz-Object-Lock-Legal-Hold") == string(minio.LegalHoldEnabled)
-	r.Expires = info.Expiration
-	until := info.Metadata.Get("X-Amz-Object-Lock-Retain-Until-Date")
-	if err != nil || until == "" {
-		return r, s.explain(key, err)
-	}
-	r.Mode = info.Metadata.Get("X-Amz-Object-Lock-Mode")
-	if r.Until, err = time.Parse(time.RFC3339, until); err != nil {
-		return r, fmt.Errorf("%s: %s has the invalid retention %.100q", s, key, until)
-	}
-	return r, nil
-}
-
-// Retain implements Locker.
-func (s *s3Store) Retain(ctx context.Context, key string, r Retention) error {
-	if err := s.checkWrite(key); err != nil {
-		return err
-	}
-	err := s.client.PutObjectRetention(ctx, s.cfg.Bucket, s.key(key), minio.PutObjectRetentionOptions{Mode: new(minio.RetentionMode(r.Mode)), RetainUntilDate: &r.Until})
-	if response, ok := errors.AsType[minio.ErrorResponse](err); ok && response.Code == minio.AccessDenied {
-		return fmt.Errorf("%s: cannot extend the retention of %s: %w", s, key, errRetentionDenied)
-	}
-	return s.explain(key, err)
 }

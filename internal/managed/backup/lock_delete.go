@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"synod/internal/base/progress"
+	"synod/internal/managed/backup/backupstore"
 )
 
 // Object Lock protects versions. A bucket accepts the delete of a locked object, and hides it. So this package
@@ -21,21 +22,21 @@ var ErrLocked = errors.New("it is protected by Object Lock")
 const lockedFilesMax = 64
 
 // retentionOf returns the retention of an object. It is zero if the object is gone.
-func retentionOf(ctx context.Context, st Store, key string) (Retention, error) {
-	locker, ok := st.(Locker)
+func retentionOf(ctx context.Context, st backupstore.Store, key string) (backupstore.Retention, error) {
+	locker, ok := st.(backupstore.Locker)
 	if !ok {
-		return Retention{}, nil
+		return backupstore.Retention{}, nil
 	}
 	r, err := locker.Retention(ctx, key)
-	if errors.Is(err, ErrNotFound) {
-		return Retention{}, nil
+	if errors.Is(err, backupstore.ErrNotFound) {
+		return backupstore.Retention{}, nil
 	}
 	return r, err
 }
 
 // checkUnlocked returns ErrLocked if the delete of a complete backup would remove a locked object. objects
 // are those in its own directory, and own are its claims. A series goes with its last claim.
-func checkUnlocked(ctx context.Context, st Store, name string, objects []Object, own []claim) error {
+func checkUnlocked(ctx context.Context, st backupstore.Store, name string, objects []backupstore.Object, own []claim) error {
 	for _, c := range own {
 		others, err := claims(ctx, st, func(o claim) bool { return o.series == c.series && o != c })
 		if err != nil {
@@ -64,7 +65,7 @@ func checkUnlocked(ctx context.Context, st Store, name string, objects []Object,
 		if r.Until.After(until) {
 			until = r.Until
 		}
-		if r.inForce() {
+		if r.InForce() {
 			locked++
 		}
 		if locked == lockedFilesMax {
@@ -79,14 +80,14 @@ func checkUnlocked(ctx context.Context, st Store, name string, objects []Object,
 }
 
 // deleteUnlocked deletes files that no backup needs any more. It leaves locked ones for a later call.
-func deleteUnlocked(ctx context.Context, st Store, files []Object) error {
-	var unlocked []Object
+func deleteUnlocked(ctx context.Context, st backupstore.Store, files []backupstore.Object) error {
+	var unlocked []backupstore.Object
 	for _, o := range files {
 		r, err := retentionOf(ctx, st, o.Key)
 		if err != nil {
 			return err
 		}
-		if !r.inForce() {
+		if !r.InForce() {
 			unlocked = append(unlocked, o)
 		}
 	}

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"synod/internal/lab/testkit"
+	"synod/internal/managed/backup/backupstore"
 )
 
 // lockingBucket adds Object Lock with a default retention to a bucket.
@@ -121,7 +122,7 @@ func TestRetentionStaysWithinTheLimitOfABucketPolicy(t *testing.T) {
 			t.Fatal(err)
 		}
 		for _, f := range made.Manifest.Files {
-			r, err := st.Retention(t.Context(), made.Manifest.key(f.Path))
+			r, err := st.(backupstore.Locker).Retention(t.Context(), made.Manifest.key(f.Path))
 			if err != nil || r.Until.Before(src.about.Now.Add(retention)) {
 				t.Errorf("limit %v, %s: got %+v, %v, want the retention of the manifest", limit, f.Path, r, err)
 			}
@@ -151,15 +152,15 @@ type retaining struct {
 	requests int
 }
 
-func (s *retaining) Retention(_ context.Context, key string) (Retention, error) {
+func (s *retaining) Retention(_ context.Context, key string) (backupstore.Retention, error) {
 	s.requests++
 	if strings.HasSuffix(key, manifestName) {
-		return Retention{Until: about.Now.Add(24 * time.Hour)}, nil
+		return backupstore.Retention{Until: about.Now.Add(24 * time.Hour)}, nil
 	}
-	return Retention{Until: s.until[key]}, nil
+	return backupstore.Retention{Until: s.until[key]}, nil
 }
 
-func (s *retaining) Retain(_ context.Context, key string, r Retention) error {
+func (s *retaining) Retain(_ context.Context, key string, r backupstore.Retention) error {
 	s.until[key] = r.Until
 	return nil
 }

@@ -14,11 +14,13 @@ import (
 	"synod"
 	"synod/internal/base/reboot"
 	"synod/internal/base/textfile"
+	"synod/internal/managed/backup/backupstore"
+	"synod/internal/managed/backup/nodefiles"
 	"synod/internal/store/ledger"
 )
 
 const (
-	manifestName  = "manifest.json"
+	manifestName  = backupstore.ManifestName
 	manifestLimit = 64 << 20 // bytes; about 400,000 files
 	ledgerDir     = "ledger"
 	snapshotDir   = "snapshots"
@@ -199,7 +201,7 @@ func checkFiles(earlier *Earlier, files []File) (last synod.SeqNo, err error) {
 		dir, base := path.Split(f.Path)
 		switch dir {
 		case ledgerDir + "/":
-			n, ok := committedChunk(base)
+			n, ok := nodefiles.CommittedChunk(base)
 			if !ok {
 				return 0, fmt.Errorf("%q is not a committed ledger file", f.Path)
 			}
@@ -221,7 +223,7 @@ func checkFiles(earlier *Earlier, files []File) (last synod.SeqNo, err error) {
 
 // Read returns the manifest of a backup. The error wraps ErrNotFound if the backup does not
 // exist, and ErrDamaged if its manifest is invalid.
-func Read(ctx context.Context, st Store, name string) (*Manifest, error) {
+func Read(ctx context.Context, st backupstore.Store, name string) (*Manifest, error) {
 	if err := CheckName(name); err != nil {
 		return nil, err
 	}

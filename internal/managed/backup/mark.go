@@ -12,6 +12,8 @@ import (
 	"strings"
 
 	"synod/internal/base/printable"
+	"synod/internal/managed/backup/backupstore"
+	"synod/internal/managed/backup/nodefiles"
 )
 
 // A damaged backup has a mark beside its manifest. The mark is in the store, because a check may run on any
@@ -58,7 +60,7 @@ func (m *Manifest) damagedFile(f File, cause error) error {
 // RecordCheck records the result of Fetch, Verify or WriteTar in the store. Damage marks the backup, and all
 // that share the damaged file. Success removes a mark of the kinds in cleared. Any other error, such as that of
 // an unreachable store, says nothing about the backup.
-func RecordCheck(ctx context.Context, st Store, name string, result error, cleared ...Finding) error {
+func RecordCheck(ctx context.Context, st backupstore.Store, name string, result error, cleared ...Finding) error {
 	if result == nil {
 		return unmark(ctx, st, name, cleared)
 	}
@@ -68,12 +70,12 @@ func RecordCheck(ctx context.Context, st Store, name string, result error, clear
 
 // markDamage marks the backups that the error of a check affects. It reports whether name is one of them, even if
 // the store refuses the mark.
-func markDamage(ctx context.Context, st Store, name string, cause error) (damaged bool, err error) {
+func markDamage(ctx context.Context, st backupstore.Store, name string, cause error) (damaged bool, err error) {
 	if !errors.Is(cause, ErrDamaged) {
 		return false, nil
 	}
 	m, err := Read(ctx, st, name)
-	if errors.Is(err, ErrNotFound) || errors.Is(err, ErrDamaged) {
+	if errors.Is(err, backupstore.ErrNotFound) || errors.Is(err, ErrDamaged) {
 		return false, nil // the backup was deleted during the check, or its manifest shows the damage to each reader
 	}
 	if err != nil {
@@ -94,7 +96,7 @@ func markDamage(ctx context.Context, st Store, name string, cause error) (damage
 }
 
 // markSharers marks the other backups of a series that need a damaged file.
-func (m *Manifest) markSharers(ctx context.Context, st Store, bad *fileError) error {
+func (m *Manifest) markSharers(ctx context.Context, st backupstore.Store, bad *fileError) error {
 	if m.Series == "" {
 		return nil
 	}
@@ -104,7 +106,7 @@ func (m *Manifest) markSharers(ctx context.Context, st Store, bad *fileError) er
 	}
 	for _, c := range others {
 		other, err := Read(ctx, st, c.backup)
-		if errors.Is(err, ErrNotFound) || errors.Is(err, ErrDamaged) || (err == nil && other.Series != m.Series) {
+		if errors.Is(err, backupstore.ErrNotFound) || errors.Is(err, ErrDamaged) || (err == nil && other.Series != m.Series) {
 			continue
 		}
 		if err != nil {
@@ -123,11 +125,11 @@ func (m *Manifest) markSharers(ctx context.Context, st Store, bad *fileError) er
 
 // needs reports whether the backup has a damaged file, or has a damaged list on the way to it. The digest counts
 // too: if only one manifest was changed, the file is still good for the other backups.
-func (m *Manifest) needs(ctx context.Context, st Store, f File) (bool, error) {
+func (m *Manifest) needs(ctx context.Context, st backupstore.Store, f File) (bool, error) {
 	if isSnapshot(f) {
 		return slices.Contains(m.Files, f), nil
 	}
-	chunk, _ := committedChunk(path.Base(f.Path)) // zero for a list, so that all lists are read
+	chunk, _ := nodefiles.CommittedChunk(path.Base(f.Path)) // zero for a list, so that all lists are read
 	files, _, err := m.contents(ctx, st, chunk.Start)
 	if errors.Is(err, ErrDamaged) {
 		return true, nil
@@ -136,7 +138,7 @@ func (m *Manifest) needs(ctx context.Context, st Store, f File) (bool, error) {
 }
 
 // Mark marks the backup as damaged, and keeps later backups from sharing its files.
-func (m *Manifest) Mark(ctx context.Context, st Store, finding Finding, cause error) error {
+func (m *Manifest) Mark(ctx context.Context, st backupstore.Store, finding Finding, cause error) error {
 	// In this order, because the mark makes the server begin the next backup.
 	err := errors.Join(Unshare(ctx, st, m.Name), putMark(ctx, st, m.Name, mark{finding, reasonOf(m.Name, cause)}))
 	if err != nil {
@@ -145,7 +147,7 @@ func (m *Manifest) Mark(ctx context.Context, st Store, finding Finding, cause er
 	return nil
 }
 
-func unmark(ctx context.Context, st Store, name string, cleared []Finding) error {
+func unmark(ctx context.Context, st backupstore.Store, name string, cleared []Finding) error {
 	found, err := readMark(ctx, st, name)
 	if err == nil && slices.Contains(cleared, found.Finding) {
 		err = putMark(ctx, st, name, mark{})
@@ -156,7 +158,7 @@ func unmark(ctx context.Context, st Store, name string, cleared []Finding) error
 	return nil
 }
 
-func putMark(ctx context.Context, st Store, name string, m mark) error {
+func putMark(ctx context.Context, st backupstore.Store, name string, m mark) error {
 	text, err := json.Marshal(m)
 	if err != nil {
 		return err
@@ -165,9 +167,9 @@ func putMark(ctx context.Context, st Store, name string, m mark) error {
 }
 
 // readMark returns the mark of a backup, which is zero if there is none.
-func readMark(ctx context.Context, st Store, name string) (mark, error) {
+func readMark(ctx context.Context, st backupstore.Store, name string) (mark, error) {
 	r, err := st.Get(ctx, name+"/"+markName)
-	if errors.Is(err, ErrNotFound) {
+	if errors.Is(err, backupstore.ErrNotFound) {
 		return mark{}, nil
 	}
 	if err != nil {

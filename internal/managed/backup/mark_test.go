@@ -8,10 +8,12 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"synod/internal/managed/backup/backupstore"
 )
 
 // damagedIn returns the names of the backups that a list shows as damaged, in order.
-func damagedIn(t *testing.T, st Store) string {
+func damagedIn(t *testing.T, st backupstore.Store) string {
 	t.Helper()
 	all, unread, err := List(t.Context(), st)
 	if err := errors.Join(append(unread, err)...); err != nil {
@@ -33,11 +35,11 @@ func TestDamageMarksExactlyTheAffectedBackups(t *testing.T) {
 	a := src.grow(8, 10).mustCreate(clean, "a", nil)
 	b := src.grow(36, 100_000).mustCreate(clean, "b", a)
 	c := src.grow(59, 10).mustCreate(clean, "c", b)
-	finders := map[string]func(Store) error{
-		"download": func(st Store) error {
+	finders := map[string]func(backupstore.Store) error{
+		"download": func(st backupstore.Store) error {
 			return RecordCheck(t.Context(), st, "c", WriteTar(t.Context(), st, c.Manifest, io.Discard))
 		},
-		"scrubber": func(st Store) error {
+		"scrubber": func(st backupstore.Store) error {
 			_, err := (&Scrubber{Intact: Intact{}}).Step(t.Context(), st, c.Manifest, about.Now)
 			return err
 		},

@@ -1,7 +1,6 @@
 package backup
 
 import (
-	"context"
 	"io"
 	"sync"
 
@@ -62,24 +61,4 @@ type metered struct{ *progress.Meter }
 func (m metered) Write(p []byte) (int, error) {
 	m.Add(int64(len(p)))
 	return len(p), nil
-}
-
-// listing shows the progress of a list of files. Without it, one of millions of files would look like a stall. A
-// short one shows nothing.
-type listing struct {
-	files int
-	meter *progress.Meter
-}
-
-// add counts some files, and their size.
-func (l *listing) add(ctx context.Context, files int, bytes int64) {
-	const shortMax = 1000
-	l.files += files
-	if l.files <= shortMax {
-		return
-	}
-	if l.meter == nil {
-		l.meter = progress.Begin(ctx, "listing the files", 0)
-	}
-	l.meter.Add(bytes)
 }

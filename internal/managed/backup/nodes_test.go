@@ -1,11 +1,8 @@
 package backup
 
 import (
-	"context"
 	"crypto/sha256"
-	"crypto/tls"
 	"encoding/base64"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -14,168 +11,22 @@ import (
 	"net/http/httptest"
 	"os"
 	"path/filepath"
-	"slices"
-	"strconv"
 	"strings"
-	"sync"
 	"testing"
-	"time"
 
-	"synod/internal/crypto/identity"
-	"synod/internal/lab/testkit/tier"
+	"synod"
+	"synod/internal/lab/testkit"
+	"synod/internal/lab/testkit/fakenodes"
+	"synod/internal/managed/backup/backupstore"
+	"synod/internal/managed/backup/nodefiles"
 	"synod/internal/store/ledger"
 )
 
-// fakeService is a service whose nodes serve the files of directories.
-type fakeService struct {
-	t       *testing.T
-	pair    tls.Certificate // of all nodes, and of the service
-	member  tls.Certificate
-	scratch string
-
-	mu        sync.Mutex
-	addresses []string // guarded by mu
-}
-
-func newFakeService(t *testing.T) *fakeService {
+func nodesOf(t *testing.T, s *fakenodes.Service) *nodefiles.Nodes {
 	t.Helper()
-	key, err := identity.NewKey(identity.Secp384r1)
-	if err != nil {
-		t.Fatal(err)
-	}
-	der, err := identity.SelfSigned(key, identity.SelfSignedRequest{
-		Subject: "CN=CCF Service", SANs: []string{"iPAddress:127.0.0.1"}, NotBefore: time.Now().AddDate(-1, 0, 0), Days: 2, // expired
-	})
-	if err != nil {
-		t.Fatal(err)
-	}
-	p, err := identity.NewMember("operator", "", time.Now())
-	if err != nil {
-		t.Fatal(err)
-	}
-	s := &fakeService{t: t, scratch: t.TempDir(), pair: tls.Certificate{Certificate: [][]byte{der}, PrivateKey: key}}
-	if s.member, err = tls.X509KeyPair([]byte(p.CertPEM), []byte(p.KeyPEM)); err != nil {
-		t.Fatal(err)
-	}
-	return s
-}
-
-// fakeNode is a node of a fakeService.
-type fakeNode struct {
-	dir     string                                            // of its ledger and its snapshots
-	backup  bool                                              // it refers to another node for snapshots
-	before  func(w http.ResponseWriter, r *http.Request) bool // reports whether it has responded
-	alone   bool                                              // it has no other node to redirect to
-	lists   int
-	fetched []string // files, with the requested range
-}
-
-func (s *fakeService) start(n *fakeNode) *httptest.Server {
-	s.t.Helper()
-	server := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if certs := r.TLS.PeerCertificates; len(certs) != 1 || string(certs[0].Raw) != string(s.member.Certificate[0]) {
-			http.Error(w, `{"error":{"code":"AuthorizationFailed"}}`, http.StatusForbidden)
-			return
-		}
-		if n.before == nil || !n.before(w, r) {
-			n.serve(w, r)
-		}
-	}))
-	server.TLS = &tls.Config{Certificates: []tls.Certificate{s.pair}, ClientAuth: tls.RequestClientCert, MinVersion: tls.VersionTLS12}
-	server.StartTLS()
-	s.t.Cleanup(server.Close)
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.addresses = append(s.addresses, server.Listener.Addr().String())
-	return server
-}
-
-func (s *fakeService) source() *Nodes {
-	s.t.Helper()
-	return s.sourceAs(s.member)
-}
-
-func (s *fakeService) sourceAs(member tls.Certificate) *Nodes {
-	s.t.Helper()
-	n, err := NewNodes(NodesOptions{
-		Service: identity.CertPEM(s.pair.Certificate[0]), Member: member, Scratch: s.scratch,
-		Addresses: func(context.Context) ([]string, error) {
-			s.mu.Lock()
-			defer s.mu.Unlock()
-			return slices.Clone(s.addresses), nil
-		},
-	})
-	if err != nil {
-		s.t.Fatal(err)
-	}
-	s.t.Cleanup(n.Close)
+	n := testkit.Must(nodefiles.NewNodes(nodefiles.NodesOptions{Service: s.Certificate(), Member: s.Member, Scratch: s.Scratch, Addresses: s.Addresses}))
+	t.Cleanup(n.Close)
 	return n
-}
-
-func (n *fakeNode) serve(w http.ResponseWriter, r *http.Request) {
-	name := filepath.Base(r.URL.Path)
-	switch {
-	case r.URL.Path == "/node/ledger_chunks":
-		n.lists++
-		chunks := []map[string]any{}
-		for _, f := range n.files() {
-			if c, ok := committedChunk(f.Name()); ok {
-				info, _ := f.Info()
-				chunks = append(chunks, map[string]any{"name": f.Name(), "start": c.Start, "end": c.End, "size": info.Size()})
-			}
-		}
-		_ = json.NewEncoder(w).Encode(map[string]any{"chunks": chunks, "committed": "2.156"})
-	case r.URL.Path == "/node/ledger_chunk":
-		since, _ := strconv.ParseUint(r.URL.Query().Get("since"), 10, 64)
-		later := false
-		for _, f := range n.files() {
-			c, _ := committedChunk(f.Name())
-			if uint64(c.Start) <= since && since <= uint64(c.End) {
-				w.Header().Set("Location", "https://public.example/node/ledger_chunk/"+f.Name())
-			}
-			later = later || uint64(c.Start) > since
-		}
-		if later && !n.alone && w.Header().Get("Location") == "" {
-			w.Header().Set("Location", "https://elsewhere.example/node/ledger_chunk?asked=1&since="+fmt.Sprint(since))
-		}
-		if w.Header().Get("Location") == "" {
-			http.NotFound(w, r)
-			return
-		}
-		w.WriteHeader(http.StatusPermanentRedirect)
-	case r.URL.Path == "/node/snapshot" && n.backup:
-		w.Header().Set("Location", "https://elsewhere.example/node/snapshot")
-		w.WriteHeader(http.StatusPermanentRedirect)
-	case r.URL.Path == "/node/snapshot":
-		for _, f := range n.files() {
-			if s, ok := ledger.ParseSnapshotName(f.Name()); ok && s.Committed {
-				w.Header().Set("Location", "https://public.example/node/snapshot/"+f.Name())
-				w.WriteHeader(http.StatusPermanentRedirect)
-				return
-			}
-		}
-		http.NotFound(w, r)
-	default:
-		text, err := os.ReadFile(filepath.Join(n.dir, name))
-		if err != nil {
-			http.NotFound(w, r)
-			return
-		}
-		if r.Method == http.MethodGet {
-			n.fetched = append(n.fetched, name+r.Header.Get("Range"))
-		}
-		sum := sha256.Sum256(text)
-		w.Header().Set("Repr-Digest", "sha-256=:"+base64.StdEncoding.EncodeToString(sum[:])+":")
-		http.ServeContent(w, r, name, time.Time{}, strings.NewReader(string(text)))
-	}
-}
-
-func (n *fakeNode) files() []os.DirEntry {
-	files, err := os.ReadDir(n.dir)
-	if err != nil {
-		panic(err)
-	}
-	return files
 }
 
 // with adds a snapshot to a directory.
@@ -191,16 +42,16 @@ func with(t *testing.T, dir, snapshot string) string {
 func TestBackupJoinsThePartsOfSeveralNodes(t *testing.T) {
 	t.Parallel()
 	names := committedNames(t)
-	s := newFakeService(t)
-	one := &fakeNode{dir: source(t, names[3:]...).Ledgers[0], backup: true}
-	two := &fakeNode{dir: with(t, source(t, names[:5]...).Ledgers[0], "snapshot_20_21.committed")}
-	s.start(one)
-	s.start(two)
-	st, err := OpenDir(t.TempDir())
+	s := fakenodes.New(t)
+	one := &fakenodes.Node{Dir: source(t, names[3:]...).Ledgers[0], Backup: true}
+	two := &fakenodes.Node{Dir: with(t, source(t, names[:5]...).Ledgers[0], "snapshot_20_21.committed")}
+	s.Start(one)
+	s.Start(two)
+	st, err := backupstore.OpenDir(t.TempDir())
 	if err != nil {
 		t.Fatal(err)
 	}
-	src := s.source()
+	src := nodesOf(t, s)
 	m, err := Append(t.Context(), st, "b", src, about)
 	if err != nil {
 		t.Fatal(err)
@@ -211,24 +62,24 @@ func TestBackupJoinsThePartsOfSeveralNodes(t *testing.T) {
 	if _, err := Verify(t.Context(), st, "b", t.TempDir(), anyLedger); err != nil {
 		t.Error(err)
 	}
-	if left, err := os.ReadDir(s.scratch); err != nil || len(left) != 0 {
+	if left, err := os.ReadDir(s.Scratch); err != nil || len(left) != 0 {
 		t.Errorf("left behind: %v, %v", left, err)
 	}
 	// Without new files, no node has to list its files.
-	before := one.lists + two.lists
-	if _, err := Append(t.Context(), st, "b", src, about); err != nil || one.lists+two.lists != before {
-		t.Errorf("%d lists, %v", one.lists+two.lists-before, err)
+	before := one.Lists + two.Lists
+	if _, err := Append(t.Context(), st, "b", src, about); err != nil || one.Lists+two.Lists != before {
+		t.Errorf("%d lists, %v", one.Lists+two.Lists-before, err)
 	}
-	if there, err := LedgerReaches(t.Context(), src, m.Last); !there || err != nil {
+	if there, err := nodefiles.LedgerReaches(t.Context(), src, m.Last); !there || err != nil {
 		t.Errorf("got %+v, %v, want true", there, err)
 	}
-	if there, err := LedgerReaches(t.Context(), src, m.Last+1); there || err != nil {
+	if there, err := nodefiles.LedgerReaches(t.Context(), src, m.Last+1); there || err != nil {
 		t.Errorf("got %+v, %v, want false", there, err)
 	}
-	if there, err := SnapshotReaches(t.Context(), src, 20); !there || err != nil {
+	if there, err := nodefiles.SnapshotReaches(t.Context(), src, 20); !there || err != nil {
 		t.Errorf("got %+v, %v, want true", there, err)
 	}
-	if there, err := SnapshotReaches(t.Context(), src, 21); there || err != nil {
+	if there, err := nodefiles.SnapshotReaches(t.Context(), src, 21); there || err != nil {
 		t.Errorf("got %+v, %v, want false", there, err)
 	}
 }
@@ -237,7 +88,7 @@ func TestBackupJoinsThePartsOfSeveralNodes(t *testing.T) {
 func TestEntriesThatNoNodeHasAreReported(t *testing.T) {
 	t.Parallel()
 	names := committedNames(t)
-	st, err := OpenDir(t.TempDir())
+	st, err := backupstore.OpenDir(t.TempDir())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -245,12 +96,12 @@ func TestEntriesThatNoNodeHasAreReported(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, nodes := range []int{1, 2} {
-		s := newFakeService(t)
+		s := fakenodes.New(t)
 		for range nodes {
-			s.start(&fakeNode{dir: source(t, names[4:]...).Ledgers[0], alone: nodes == 1})
+			s.Start(&fakenodes.Node{Dir: source(t, names[4:]...).Ledgers[0], Alone: nodes == 1})
 		}
 		for _, name := range []string{"b", "new"} {
-			if _, err := Append(t.Context(), st, name, s.source(), about); err == nil || !strings.Contains(err.Error(), "is missing in the nodes' committed ledger files") {
+			if _, err := Append(t.Context(), st, name, nodesOf(t, s), about); err == nil || !strings.Contains(err.Error(), "is missing in the nodes' committed ledger files") {
 				t.Errorf("%d nodes, backup %s: %v", nodes, name, err)
 			}
 		}
@@ -261,13 +112,13 @@ func TestEntriesThatNoNodeHasAreReported(t *testing.T) {
 func TestAnotherNodeContinuesAnInterruptedFile(t *testing.T) {
 	t.Parallel()
 	names := committedNames(t)
-	s := newFakeService(t)
+	s := fakenodes.New(t)
 	all := source(t, names...).Ledgers[0]
 	const sent = 100 // bytes
-	first := &fakeNode{dir: all}
-	second := &fakeNode{dir: all}
+	first := &fakenodes.Node{Dir: all}
+	second := &fakenodes.Node{Dir: all}
 	var server *httptest.Server
-	first.before = func(w http.ResponseWriter, r *http.Request) bool {
+	first.Before = func(w http.ResponseWriter, r *http.Request) bool {
 		if filepath.Base(r.URL.Path) != names[2] {
 			return false
 		}
@@ -277,25 +128,25 @@ func TestAnotherNodeContinuesAnInterruptedFile(t *testing.T) {
 		w.Header().Set("Content-Length", fmt.Sprint(len(text)))
 		_, _ = w.Write(text[:sent])
 		_ = http.NewResponseController(w).Flush()
-		s.start(second)
+		s.Start(second)
 		_ = server.Listener.Close()
 		panic(http.ErrAbortHandler)
 	}
-	server = s.start(first)
-	st, err := OpenDir(t.TempDir())
+	server = s.Start(first)
+	st, err := backupstore.OpenDir(t.TempDir())
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := Append(t.Context(), st, "b", s.source(), about); err != nil {
+	if _, err := Append(t.Context(), st, "b", nodesOf(t, s), about); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := Verify(t.Context(), st, "b", t.TempDir(), anyLedger); err != nil {
 		t.Error(err)
 	}
-	if len(second.fetched) == 0 || second.fetched[0] != names[2]+fmt.Sprintf("bytes=%d-", sent) {
-		t.Errorf("the second node sent %v", second.fetched)
+	if len(second.Fetched) == 0 || second.Fetched[0] != names[2]+fmt.Sprintf("bytes=%d-", sent) {
+		t.Errorf("the second node sent %v", second.Fetched)
 	}
-	if left, err := os.ReadDir(s.scratch); err != nil || len(left) != 0 {
+	if left, err := os.ReadDir(s.Scratch); err != nil || len(left) != 0 {
 		t.Errorf("left behind: %v, %v", left, err)
 	}
 }
@@ -337,14 +188,14 @@ func TestBadNodeIsSkipped(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			s := newFakeService(t)
-			s.start(&fakeNode{dir: all, before: before})
-			s.start(&fakeNode{dir: all})
-			st, err := OpenDir(t.TempDir())
+			s := fakenodes.New(t)
+			s.Start(&fakenodes.Node{Dir: all, Before: before})
+			s.Start(&fakenodes.Node{Dir: all})
+			st, err := backupstore.OpenDir(t.TempDir())
 			if err != nil {
 				t.Fatal(err)
 			}
-			m, err := Append(t.Context(), st, "b", s.source(), about)
+			m, err := Append(t.Context(), st, "b", nodesOf(t, s), about)
 			if err != nil || len(m.Files) != 2 {
 				t.Fatalf("got %+v, %v, want 2 files", m, err)
 			}
@@ -352,63 +203,6 @@ func TestBadNodeIsSkipped(t *testing.T) {
 				t.Error(err)
 			}
 		})
-	}
-}
-
-// TestHangingNodeTimesOut gives up a node that stops in the middle of a file, and one that never responds.
-func TestHangingNodeTimesOut(t *testing.T) {
-	tier.Check(t)
-	t.Parallel()
-	all := source(t, committedNames(t)[:1]...).Ledgers[0]
-	for _, path := range []string{"/node/ledger_chunks", "/node/ledger_chunk/" + committedNames(t)[0]} {
-		s := newFakeService(t)
-		s.start(&fakeNode{dir: all, before: func(w http.ResponseWriter, r *http.Request) bool {
-			if r.URL.Path != path {
-				return false
-			}
-			text, _ := os.ReadFile(filepath.Join(all, committedNames(t)[0]))
-			w.Header().Set("Content-Length", fmt.Sprint(len(text)))
-			_, _ = w.Write(text[:1])
-			_ = http.NewResponseController(w).Flush()
-			<-r.Context().Done()
-			return true
-		}})
-		s.start(&fakeNode{dir: all})
-		src := s.source()
-		src.stall = 3 * time.Second // the other node must respond in this time, also on a busy machine
-		files, err := src.Ledger(t.Context(), 1)
-		if err != nil || len(files) != 1 {
-			t.Fatalf("got %+v, %v, want length 1", files, err)
-		}
-		f, err := files[0].Open(t.Context())
-		if err != nil {
-			t.Fatal(err)
-		}
-		if info, err := f.Stat(); err != nil || info.Size() != files[0].SizeBytes {
-			t.Errorf("got %+v, %v, want the listed size", info, err)
-		}
-		f.Close()
-	}
-}
-
-func TestErrorSaysWhyNoNodeWasAsked(t *testing.T) {
-	t.Parallel()
-	s := newFakeService(t)
-	if _, err := s.source().Ledger(t.Context(), 1); !errors.Is(err, ErrNoNode) {
-		t.Errorf("got %v, want %v", err, ErrNoNode)
-	}
-	other := newFakeService(t)
-	server := other.start(&fakeNode{dir: t.TempDir()})
-	s.addresses = other.addresses
-	if _, err := s.source().Ledger(t.Context(), 1); err == nil || !strings.Contains(err.Error(), "not endorsed by the service") {
-		t.Errorf("a node of another service: %v", err)
-	}
-	if _, err := other.sourceAs(s.member).Ledger(t.Context(), 1); err == nil || !strings.Contains(err.Error(), "403") {
-		t.Errorf("a member of another service: %v", err)
-	}
-	server.Close()
-	if _, err := other.source().Ledger(t.Context(), 1); err == nil || !strings.Contains(err.Error(), "refused") {
-		t.Errorf("a node that has ended: %v", err)
 	}
 }
 
@@ -427,12 +221,12 @@ func TestRoundOfALongBackupCostsWhatIsNew(t *testing.T) {
 		{nodes: 1, commit: "2.100025", prefix: "ledger_100021-100025.committed_prefix"},
 		{nodes: 1, commit: "2.100040", gap: true},
 	} {
-		s, dir := newFakeService(t), with(t, with(t, t.TempDir(), "ledger_100001-100010.committed"), "ledger_100011-100020.committed")
+		s, dir := fakenodes.New(t), with(t, with(t, t.TempDir(), "ledger_100001-100010.committed"), "ledger_100011-100020.committed")
 		if tc.gap {
 			with(t, dir, "ledger_100031-100040.committed")
 		}
 		for range tc.nodes {
-			s.start(&fakeNode{dir: dir, alone: tc.nodes == 1, before: func(w http.ResponseWriter, r *http.Request) bool {
+			s.Start(&fakenodes.Node{Dir: dir, Alone: tc.nodes == 1, Before: func(w http.ResponseWriter, r *http.Request) bool {
 				switch {
 				case r.URL.Path == "/node/ledger_chunks" && !tc.gap:
 					t.Errorf("%+v: a node had to list its files", tc)
@@ -448,7 +242,7 @@ func TestRoundOfALongBackupCostsWhatIsNew(t *testing.T) {
 		}
 		st := &memory{objects: maps.Clone(long.objects)}
 		st.at(6, func() error { return errors.New("more than six requests") })
-		m, err := Append(t.Context(), st, "live", s.source(), about)
+		m, err := Append(t.Context(), st, "live", nodesOf(t, s), about)
 		if tc.gap {
 			if err == nil || !strings.Contains(err.Error(), "entry 100021 is missing") {
 				t.Errorf("%+v: got %v, want the gap", tc, err)
@@ -458,8 +252,39 @@ func TestRoundOfALongBackupCostsWhatIsNew(t *testing.T) {
 		if err != nil || m.Last != 100_020 || st.read+st.written > 2_000 {
 			t.Fatalf("%+v: got %+v, %v, with %d bytes read and %d written", tc, m, err, st.read, st.written)
 		}
-		if err := m.ContinuesIn(t.Context(), st, s.source(), ""); err != nil {
+		if err := m.ContinuesIn(t.Context(), st, nodesOf(t, s), ""); err != nil {
 			t.Error(err)
 		}
 	}
+}
+
+func oneEntry(seqno uint64) string {
+	return ledger.Name{Start: synod.SeqNo(seqno), End: synod.SeqNo(seqno), Committed: true}.String()
+}
+
+func TestInterruptedBackupDoesNotFetchItsFilesAgain(t *testing.T) {
+	t.Parallel()
+	s, st, node := fakenodes.New(t), newMemory(), &fakenodes.Node{Dir: t.TempDir()}
+	for seqno := range uint64(4) {
+		testkit.NoError(t, os.WriteFile(filepath.Join(node.Dir, oneEntry(seqno+1)), make([]byte, largeCopyBytes/4), 0o600))
+	}
+	s.Start(node)
+	stopped := errors.New("the server has stopped")
+	st.before = func() error {
+		if len(st.keys(oneEntry(3))) > 0 {
+			return stopped
+		}
+		return nil
+	}
+	_, err := Append(t.Context(), st, "b", nodesOf(t, s), about)
+	if !errors.Is(err, stopped) {
+		t.Fatalf("got %v, want the interruption", err)
+	}
+	st.before, node.Fetched = nil, nil
+	st.objects[st.keys(oneEntry(2))[0]][20] ^= 1
+	_, err = Append(t.Context(), st, "b", nodesOf(t, s), about)
+	if err != nil || strings.Join(node.Fetched, " ") != oneEntry(2)+" "+oneEntry(4) {
+		t.Errorf("got %v, %v, want the changed file and the missing one", node.Fetched, err)
+	}
+	intact(t, st, "b")
 }

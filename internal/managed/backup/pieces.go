@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"synod"
+	"synod/internal/managed/backup/backupstore"
+	"synod/internal/managed/backup/nodefiles"
 	"synod/internal/store/ledger"
 )
 
@@ -31,16 +33,9 @@ type Replaced struct {
 	At   time.Time `json:"at"`
 }
 
-// pieceSource is a Source that has committed entries before their file is complete.
-type pieceSource interface {
-	// piece returns the committed entries from start to end as one ledger file. It returns nil if no node has them
-	// in one file, or if the nodes are of a release that cannot send them.
-	piece(ctx context.Context, start, end synod.SeqNo) (*SourceFile, error)
-}
-
 // chunkOf returns the name of a ledger file of a backup. It is zero for any other file.
 func chunkOf(f File) ledger.Name {
-	n, _ := committedChunk(path.Base(f.Path))
+	n, _ := nodefiles.CommittedChunk(path.Base(f.Path))
 	return n
 }
 
@@ -58,7 +53,7 @@ func (m *Manifest) checkPieces() error {
 		return fmt.Errorf("its manifest names entry %d as the first of the open ledger file, but no file of its own begins there", m.Open)
 	}
 	for _, r := range m.Replaced {
-		_, ok := committedChunk(path.Base(r.Path))
+		_, ok := nodefiles.CommittedChunk(path.Base(r.Path))
 		if !ok || r.Path != ledgerDir+"/"+path.Base(r.Path) || m.Series != "" {
 			return fmt.Errorf("its manifest names %.100q as replaced, which is no ledger file of its own", r.Path)
 		}
@@ -68,17 +63,17 @@ func (m *Manifest) checkPieces() error {
 
 // planPiece returns the piece with which the backup reaches a committed signature, or nil if the source has none. It
 // changes m as if the backup had the piece, but does not list it.
-func (m *Manifest) planPiece(ctx context.Context, src Source, committed synod.SeqNo, now time.Time) (*SourceFile, error) {
-	nodes, ok := src.(pieceSource)
+func (m *Manifest) planPiece(ctx context.Context, src nodefiles.Source, committed synod.SeqNo, now time.Time) (*nodefiles.File, error) {
+	nodes, ok := src.(nodefiles.PieceSource)
 	if !ok || committed <= m.Last {
 		return nil, nil //nolint:nilnil // there is none
 	}
 	start := m.nextPieceStart()
-	f, err := nodes.piece(ctx, start, committed)
+	f, err := nodes.Piece(ctx, start, committed)
 	if f == nil || err != nil {
 		return nil, err
 	}
-	m.replacePieces(start, []SourceFile{*f}, now)
+	m.replacePieces(start, []nodefiles.File{*f}, now)
 	if m.Open == 0 {
 		m.Open = start
 	}
@@ -103,10 +98,10 @@ func (m *Manifest) nextPieceStart() synod.SeqNo {
 }
 
 // replacePieces removes the pieces from an entry on from the manifest. by are the files that take their place.
-func (m *Manifest) replacePieces(from synod.SeqNo, by []SourceFile, now time.Time) {
+func (m *Manifest) replacePieces(from synod.SeqNo, by []nodefiles.File, now time.Time) {
 	var kept []File
 	for _, f := range m.Files {
-		isSame := func(other SourceFile) bool { return other.Name == path.Base(f.Path) }
+		isSame := func(other nodefiles.File) bool { return other.Name == path.Base(f.Path) }
 		switch {
 		case !m.isPiece(f) || chunkOf(f).Start < from:
 			kept = append(kept, f)
@@ -128,12 +123,12 @@ func (m *Manifest) expired(r Replaced) bool { return m.UpdatedAt.Sub(r.At) >= Re
 //
 // It ignores Object Lock, or it would have to remember each piece for the whole retention period. The bucket then only
 // hides the piece. A restore as of an earlier time still finds it.
-func DropPieces(ctx context.Context, st Store, m *Manifest) error {
-	var objects []Object
+func DropPieces(ctx context.Context, st backupstore.Store, m *Manifest) error {
+	var objects []backupstore.Object
 	for _, r := range m.Replaced {
 		isListed := slices.ContainsFunc(m.Files, func(f File) bool { return f.Path == r.Path })
 		if m.expired(r) && !isListed {
-			objects = append(objects, Object{Key: m.key(r.Path)})
+			objects = append(objects, backupstore.Object{Key: m.key(r.Path)})
 		}
 	}
 	return deleteAll(ctx, st, objects)
@@ -152,23 +147,23 @@ func (m *Manifest) forgetPieces(now time.Time) {
 
 // lastPieceIsIn reports whether a source has the backup's last piece in the file that it is still writing. The error
 // is ErrCut if the source has committed other entries there.
-func (m *Manifest) lastPieceIsIn(ctx context.Context, src Source) (bool, error) {
+func (m *Manifest) lastPieceIsIn(ctx context.Context, src nodefiles.Source) (bool, error) {
 	pieces := m.pieces()
 	last := pieces[len(pieces)-1]
 	switch src := src.(type) {
-	case pieceSource:
-		f, err := src.piece(ctx, chunkOf(last).Start, m.Last)
+	case nodefiles.PieceSource:
+		f, err := src.Piece(ctx, chunkOf(last).Start, m.Last)
 		if f == nil || err != nil {
 			return false, err
 		}
 		return true, last.compareWith(ctx, *f)
-	case Dirs: // an open file may end with entries that were never committed, so only a match counts
+	case nodefiles.Dirs: // an open file may end with entries that were never committed, so only a match counts
 		for _, dir := range src.Ledgers {
-			files, err := Dirs{Ledgers: []string{dir}, Unfinished: true}.Ledger(ctx, m.Last)
+			files, err := nodefiles.Dirs{Ledgers: []string{dir}, Unfinished: true}.Ledger(ctx, m.Last)
 			if err != nil {
 				return false, err
 			}
-			if slices.ContainsFunc(files, func(f SourceFile) bool { return last.compareWithPart(ctx, f) == nil }) {
+			if slices.ContainsFunc(files, func(f nodefiles.File) bool { return last.compareWithPart(ctx, f) == nil }) {
 				return true, nil
 			}
 		}

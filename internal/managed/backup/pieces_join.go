@@ -1,20 +1,18 @@
 package backup
 
 import (
-	"bufio"
 	"context"
 	"crypto/sha256"
-	"encoding/binary"
 	"encoding/hex"
 	"errors"
 	"fmt"
 	"io"
-	"math"
 	"os"
 	"path/filepath"
 
 	"synod"
 	"synod/internal/base/progress"
+	"synod/internal/managed/backup/nodefiles"
 	"synod/internal/store/ledger"
 	"synod/internal/store/wholefile"
 )
@@ -44,7 +42,7 @@ func (m *Manifest) joinPieces(ctx context.Context, dir string) error {
 	}
 	name := ledger.Name{Start: m.Open, End: m.Last, Committed: true}
 	err := wholefile.InPlace(filepath.Join(dir, ledgerDir, name.String()), os.O_WRONLY|os.O_TRUNC, 0o600, func(out *os.File) error {
-		return writeChunk(out, entries)
+		return ledger.WriteChunk(out, entries)
 	})
 	for _, f := range pieces {
 		if err == nil {
@@ -55,20 +53,20 @@ func (m *Manifest) joinPieces(ctx context.Context, dir string) error {
 }
 
 // compareWithPart returns ErrCut unless a ledger file of the nodes has the entries of the piece f.
-func (f File) compareWithPart(ctx context.Context, other SourceFile) error {
+func (f File) compareWithPart(ctx context.Context, other nodefiles.File) error {
 	part := chunkOf(f)
 	whole, _ := ledger.ParseName(other.Name)
 	if whole.Start > part.Start {
 		return ErrCut
 	}
 	meter := progress.Begin(ctx, "comparing the previous backup with the ledger", 0)
-	r, err := other.open(ctx, metered{meter})
+	r, err := other.OpenCounted(ctx, metered{meter})
 	if err != nil {
 		return err
 	}
 	defer r.Close() //nolint:errcheck // only read
 	h := sha256.New()
-	err = writeChunk(h, func(do func(raw []byte) error) error {
+	err = ledger.WriteChunk(h, func(do func(raw []byte) error) error {
 		return scanEntries(meter.ReaderAt(r), other.SizeBytes, whole.Start, part, do)
 	})
 	if err != nil {
@@ -91,27 +89,4 @@ func scanEntries(r io.ReaderAt, size int64, start synod.SeqNo, wanted ledger.Nam
 		}
 	}
 	return err
-}
-
-// writeChunk writes a complete ledger file. It calls entries twice, because the file begins with their size.
-func writeChunk(to io.Writer, entries func(do func(raw []byte) error) error) error {
-	var positions []byte
-	end := uint64(headerBytes)
-	err := entries(func(raw []byte) error {
-		if end > math.MaxUint32 {
-			return errors.New("the entries are too large for one ledger file")
-		}
-		positions = binary.LittleEndian.AppendUint32(positions, uint32(end))
-		end += uint64(len(raw))
-		return nil
-	})
-	if err != nil {
-		return err
-	}
-	w := bufio.NewWriterSize(to, 256<<10)
-	write := func(b []byte) error {
-		_, err := w.Write(b)
-		return err
-	}
-	return errors.Join(write(binary.LittleEndian.AppendUint64(nil, end)), entries(write), write(positions), w.Flush())
 }

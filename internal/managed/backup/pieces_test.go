@@ -13,6 +13,8 @@ import (
 
 	"synod"
 	"synod/internal/lab/testkit"
+	"synod/internal/managed/backup/backupstore"
+	"synod/internal/managed/backup/nodefiles"
 	"synod/internal/store/ledger"
 )
 
@@ -23,9 +25,9 @@ type openLedger struct {
 	committed synod.SeqNo
 }
 
-func (s *openLedger) chunk(start, end synod.SeqNo) SourceFile {
+func (s *openLedger) chunk(start, end synod.SeqNo) nodefiles.File {
 	var content bytes.Buffer
-	testkit.NoError(s.t, writeChunk(&content, func(do func([]byte) error) (err error) {
+	testkit.NoError(s.t, ledger.WriteChunk(&content, func(do func([]byte) error) (err error) {
 		for _, e := range s.entries[start-1 : end] {
 			err = errors.Join(err, do(e))
 		}
@@ -34,7 +36,7 @@ func (s *openLedger) chunk(start, end synod.SeqNo) SourceFile {
 	return s.file(ledger.Name{Start: start, End: end, Committed: true}.String(), content.Bytes())
 }
 
-func (s *openLedger) Ledger(_ context.Context, from synod.SeqNo) (files []SourceFile, _ error) {
+func (s *openLedger) Ledger(_ context.Context, from synod.SeqNo) (files []nodefiles.File, _ error) {
 	start := synod.SeqNo(1)
 	for _, end := range s.ends {
 		if from <= end && end <= s.committed {
@@ -45,7 +47,7 @@ func (s *openLedger) Ledger(_ context.Context, from synod.SeqNo) (files []Source
 	return files, nil
 }
 
-func (s *openLedger) piece(_ context.Context, start, end synod.SeqNo) (found *SourceFile, _ error) {
+func (s *openLedger) Piece(_ context.Context, start, end synod.SeqNo) (found *nodefiles.File, _ error) {
 	inOneFile := end <= s.committed
 	for _, last := range s.ends {
 		inOneFile = inOneFile && (last < start || end <= last)
@@ -57,7 +59,7 @@ func (s *openLedger) piece(_ context.Context, start, end synod.SeqNo) (found *So
 }
 
 // round does what the server does after a commit, some time later.
-func (s *openLedger) round(st Store, committed synod.SeqNo, later time.Duration) *Manifest {
+func (s *openLedger) round(st backupstore.Store, committed synod.SeqNo, later time.Duration) *Manifest {
 	s.t.Helper()
 	s.committed, s.about.Committed, s.about.Now = committed, committed, s.about.Now.Add(later)
 	s.about.Service = ""
@@ -119,7 +121,7 @@ func TestRestoreThatBeganEarlierFindsItsPieces(t *testing.T) {
 	src.round(st, 14, time.Second)
 	err := WriteTar(t.Context(), st, earlier, &bytes.Buffer{})
 	damaged, _ := markDamage(t.Context(), st, "live", err)
-	if !errors.Is(err, ErrNotFound) || damaged {
+	if !errors.Is(err, backupstore.ErrNotFound) || damaged {
 		t.Errorf("got %v, damaged: %t, want a missing piece that is no damage", err, damaged)
 	}
 }
@@ -148,7 +150,7 @@ func TestFetchJoinsThePiecesToTheFileThatANodeWrites(t *testing.T) {
 }
 
 // filesOnly hides that a source has pieces.
-type filesOnly struct{ Source }
+type filesOnly struct{ nodefiles.Source }
 
 func TestPiecesShowWhetherTheLedgerWasCut(t *testing.T) {
 	t.Parallel()
@@ -158,14 +160,14 @@ func TestPiecesShowWhetherTheLedgerWasCut(t *testing.T) {
 	other := newEntryFiles(t)
 	other.entries[29][len(other.entries[29])-9] ^= 1
 	stopped := t.TempDir()
-	open := testkit.Must(src.chunk(12, 35).open(t.Context(), nil))
+	open := testkit.Must(new(src.chunk(12, 35)).Open(t.Context()))
 	testkit.NoError(t, errors.Join(open.Close(), os.Rename(open.Name(), filepath.Join(stopped, "ledger_12"))))
 	for name, c := range map[string]struct {
-		now  Source
+		now  nodefiles.Source
 		want error
 	}{
 		"the open file":            {&openLedger{src.entryFiles, []synod.SeqNo{11}, 35}, nil},
-		"a stopped node":           {Dirs{Ledgers: []string{t.TempDir(), stopped}}, nil},
+		"a stopped node":           {nodefiles.Dirs{Ledgers: []string{t.TempDir(), stopped}}, nil},
 		"the complete file":        {filesOnly{&openLedger{src.entryFiles, []synod.SeqNo{11, 35}, 35}}, nil},
 		"a node that lags":         {&openLedger{src.entryFiles, []synod.SeqNo{11}, 25}, ErrBehind},
 		"a shorter file":           {&openLedger{src.entryFiles, []synod.SeqNo{11, 25}, 27}, ErrCut},

@@ -2,7 +2,6 @@ package backup
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"os"
 	"path"
@@ -10,6 +9,8 @@ import (
 
 	"synod"
 	"synod/internal/base/progress"
+	"synod/internal/managed/backup/backupstore"
+	"synod/internal/managed/backup/nodefiles"
 	"synod/internal/store/ledger"
 	"synod/internal/store/snapshot"
 )
@@ -18,9 +19,6 @@ import (
 // snapshot is then the only copy of the earlier state. So a backup with a pruned file has a snapshot at or after the last
 // pruned entry, and the entry that records this snapshot. Without that entry, members would get a warning at the
 // restore, and keepers and verifying clients would not accept it.
-
-// ErrChanged means that the nodes have replaced or added files since they were listed. Another attempt may succeed.
-var ErrChanged = errors.New("the nodes' files have changed")
 
 // Erased says that a copy has no transaction of an application up to an entry, and no row that one of them has deleted.
 type Erased struct {
@@ -60,7 +58,7 @@ func (m *Manifest) oldestSnapshot(origin synod.SeqNo) synod.SeqNo {
 
 // planSnapshot returns the snapshot that a backup should get, or nil. The backup has all its ledger files. With renew,
 // it should have the source's newest one; isNewest reports whether it then has.
-func (m *Manifest) planSnapshot(ctx context.Context, src Source, origin synod.SeqNo, renew bool) (taken *SourceFile, isNewest bool, err error) {
+func (m *Manifest) planSnapshot(ctx context.Context, src nodefiles.Source, origin synod.SeqNo, renew bool) (taken *nodefiles.File, isNewest bool, err error) {
 	_, at := m.snapshot()
 	oldest := m.oldestSnapshot(origin)
 	needed := at < oldest
@@ -85,10 +83,10 @@ func (m *Manifest) planSnapshot(ctx context.Context, src Source, origin synod.Se
 			"keep the earlier backups, and see the nodes' logs", m.Pruned)
 	case needed && name.SeqNo < oldest:
 		return nil, false, fmt.Errorf("%w: the pruned ledger needs a snapshot from after the recovery at entry %d, and the nodes have none yet: back up again while the network serves",
-			ErrChanged, origin)
+			nodefiles.ErrChanged, origin)
 	case needed && reach > m.Last:
 		return nil, false, fmt.Errorf("%w: the pruned ledger needs %s, but the complete ledger files end at entry %d, before its evidence: back up again while the network serves",
-			ErrChanged, newest.Name, m.Last)
+			nodefiles.ErrChanged, newest.Name, m.Last)
 	case name.SeqNo > at && reach <= m.Last:
 		return newest, true, nil
 	}
@@ -97,7 +95,7 @@ func (m *Manifest) planSnapshot(ctx context.Context, src Source, origin synod.Se
 
 // checkSigned returns a check of a snapshot's copy against the certificate of the service. Append verifies no other file,
 // but a bad snapshot must not replace the only good one.
-func checkSigned(ctx context.Context, f SourceFile, service string) func(*os.File) error {
+func checkSigned(ctx context.Context, f nodefiles.File, service string) func(*os.File) error {
 	return func(file *os.File) error {
 		name, _ := ledger.ParseSnapshotName(f.Name)
 		read := progress.Begin(ctx, "verifying the snapshot", f.SizeBytes).ReaderAt(file)
@@ -110,7 +108,7 @@ func checkSigned(ctx context.Context, f SourceFile, service string) func(*os.Fil
 }
 
 // hasErased reports whether the backup's files, with new ones, lack all transactions of applications up to an entry.
-func (m *Manifest) hasErased(ctx context.Context, st Store, news []SourceFile, upTo synod.SeqNo) (bool, error) {
+func (m *Manifest) hasErased(ctx context.Context, st backupstore.Store, news []nodefiles.File, upTo synod.SeqNo) (bool, error) {
 	files, _, err := m.contents(ctx, st, m.Erased.SeqNo+1)
 	if err != nil {
 		return false, err
@@ -124,7 +122,7 @@ func (m *Manifest) hasErased(ctx context.Context, st Store, news []SourceFile, u
 
 // replacePruned gives a new backup the pruned files of a source in the place of those of its base. It returns the size of
 // what it had to send. The other files stay shared, or each move of the horizon would cost a copy of the whole ledger.
-func (m *Manifest) replacePruned(ctx context.Context, st Store, src Source, scratch string) (added int64, err error) {
+func (m *Manifest) replacePruned(ctx context.Context, st backupstore.Store, src nodefiles.Source, scratch string) (added int64, err error) {
 	theirs, err := src.Ledger(ctx, m.Erased.SeqNo+1)
 	if err != nil {
 		return 0, fmt.Errorf("list the nodes' ledger files: %w", err)
@@ -144,7 +142,7 @@ func (m *Manifest) replacePruned(ctx context.Context, st Store, src Source, scra
 	c.meter = progress.Begin(ctx, "copying the pruned files", c.totalBytes)
 	replaced := map[File]File{}
 	for _, p := range pairs {
-		f := item{path: ledgerDir + "/" + p.pruned.Name, SourceFile: p.pruned}
+		f := item{path: ledgerDir + "/" + p.pruned.Name, File: p.pruned}
 		f.check = func(file *os.File) error { return m.checkReplacement(ctx, st, p, file, scratch) }
 		sum, err := c.put(ctx, m.key(f.path), f)
 		if err != nil {
@@ -159,19 +157,19 @@ func (m *Manifest) replacePruned(ctx context.Context, st Store, src Source, scra
 // replacement is a file of a backup, and the nodes' file that has fewer of its entries.
 type replacement struct {
 	verified File
-	pruned   SourceFile
+	pruned   nodefiles.File
 }
 
 // morePruned returns the files of a backup that the nodes have pruned further, in order.
-func morePruned(own []File, theirs []SourceFile) (pairs []replacement) {
-	byStart := map[synod.SeqNo]SourceFile{}
+func morePruned(own []File, theirs []nodefiles.File) (pairs []replacement) {
+	byStart := map[synod.SeqNo]nodefiles.File{}
 	for _, f := range theirs {
-		n, _ := committedChunk(f.Name)
+		n, _ := nodefiles.CommittedChunk(f.Name)
 		byStart[n.Start] = f
 	}
 	for _, f := range own {
 		has := chunkOf(f)
-		other, _ := committedChunk(byStart[has.Start].Name)
+		other, _ := nodefiles.CommittedChunk(byStart[has.Start].Name)
 		if other.End == has.End && other.Pruned > has.Pruned {
 			pairs = append(pairs, replacement{f, byStart[has.Start]})
 		}
@@ -180,7 +178,7 @@ func morePruned(own []File, theirs []SourceFile) (pairs []replacement) {
 }
 
 // swap replaces ledger files from an entry on. Lists never change, so it writes new ones from there on.
-func (m *Manifest) swap(ctx context.Context, st Store, from synod.SeqNo, replaced map[File]File) error {
+func (m *Manifest) swap(ctx context.Context, st backupstore.Store, from synod.SeqNo, replaced map[File]File) error {
 	parts := [][]File{m.Files}
 	for m.Earlier != nil && m.Earlier.Last >= from {
 		l, _, err := m.readList(ctx, st, m.Earlier)

@@ -10,13 +10,15 @@ import (
 	"os"
 	"path/filepath"
 
+	"synod/internal/managed/backup/backupstore"
+	"synod/internal/managed/backup/nodefiles"
 	"synod/internal/store/ledger"
 )
 
 // checkReplacement returns an error unless a node's pruned file is what remains of the backup's verified file. So it lacks
 // no vote, and the checkpoint of the base holds for it too. Verifying it by its signatures would read the whole backup again.
-func (m *Manifest) checkReplacement(ctx context.Context, st Store, p replacement, pruned *os.File, scratch string) error {
-	name, _ := committedChunk(p.pruned.Name)
+func (m *Manifest) checkReplacement(ctx context.Context, st backupstore.Store, p replacement, pruned *os.File, scratch string) error {
+	name, _ := nodefiles.CommittedChunk(p.pruned.Name)
 	wanted := sha256.New()
 	err := inScratch(scratch, func(dir string) error {
 		err := m.downloadFile(ctx, st, p.verified, filepath.Join(dir, p.verified.Path), io.Discard)

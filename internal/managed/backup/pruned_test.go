@@ -18,13 +18,15 @@ import (
 	"synod"
 	"synod/internal/crypto/identity"
 	"synod/internal/lab/testkit"
+	"synod/internal/managed/backup/backupstore"
+	"synod/internal/managed/backup/nodefiles"
 	"synod/internal/store/ledger"
 	"synod/internal/store/ledger/ledgertest"
 )
 
 // pruningNode has CCF's ledger up to entry 155, and true snapshots.
 type pruningNode struct {
-	Dirs
+	nodefiles.Dirs
 	t     *testing.T
 	about About
 }
@@ -38,10 +40,10 @@ const (
 
 func newPruningNode(t *testing.T) *pruningNode {
 	t.Helper()
-	n := &pruningNode{t: t, Dirs: Dirs{Ledgers: []string{t.TempDir()}, Snapshots: []string{t.TempDir()}}, about: about}
+	n := &pruningNode{t: t, Dirs: nodefiles.Dirs{Ledgers: []string{t.TempDir()}, Snapshots: []string{t.TempDir()}}, about: about}
 	testkit.NoError(t, os.CopyFS(n.Ledgers[0], os.DirFS(testdataOfStore+"/ledger")))
 	n.about.Verification = Options{WithoutKey: true, Sparse: true}
-	n.about.Service = OpenService(t.Context(), n.Ledgers[0])
+	n.about.Service = nodefiles.OpenService(t.Context(), n.Ledgers[0])
 	n.has(earlySnapshot)
 	return n
 }
@@ -62,7 +64,7 @@ func (n *pruningNode) prune(upTo synod.SeqNo) {
 	n.about.Erased = Erased{SeqNo: upTo, Time: 1000 + int64(upTo)} //nolint:gosec // small
 }
 
-func (n *pruningNode) create(st Store, name string, from *Created) (*Created, error) {
+func (n *pruningNode) create(st backupstore.Store, name string, from *Created) (*Created, error) {
 	var base *Base
 	if from != nil {
 		base = &from.Base
@@ -79,7 +81,7 @@ func flipMiddle(b []byte) []byte {
 	return b
 }
 
-func (n *pruningNode) wantRemains(st Store, erased synod.SeqNo, holder string) {
+func (n *pruningNode) wantRemains(st backupstore.Store, erased synod.SeqNo, holder string) {
 	n.t.Helper()
 	owner := Owner{Network: about.Network, Named: func(string) bool { return true }, Has: func(*Manifest) bool { return true }}
 	owner.Shared = func(*Manifest) synod.SeqNo { return n.about.Erased.SeqNo }
@@ -132,7 +134,7 @@ func TestBucketKeepsADeletedBackupAsAnEarlierVersion(t *testing.T) {
 		}
 		server := httptest.NewServer(gofakes3.New(backend).Server())
 		defer server.Close()
-		st := testkit.Must(OpenS3(S3{
+		st := testkit.Must(backupstore.OpenS3(backupstore.S3{
 			Endpoint: strings.TrimPrefix(server.URL, "http://"), Plain: true, Bucket: "networks", Region: "us-east-1", AccessKey: "key", SecretKey: "a secret",
 		}))
 		n := newPruningNode(t)
@@ -204,7 +206,7 @@ func TestPrunedBackupGetsASnapshotFromAfterTheLastRecovery(t *testing.T) {
 	n.about.Origin = first.Check.Service().Since.SeqNo
 	_, whole := n.create(st, "second", first)
 	_, continuous := Append(t.Context(), st, "live", n, n.about)
-	if !errors.Is(whole, ErrChanged) || !errors.Is(continuous, ErrChanged) {
+	if !errors.Is(whole, nodefiles.ErrChanged) || !errors.Is(continuous, nodefiles.ErrChanged) {
 		t.Errorf("without such a snapshot: got %v and %v, want that both wait for it", whole, continuous)
 	}
 
@@ -288,11 +290,11 @@ func TestPrunedLedgerWithoutItsSnapshotIsDamaged(t *testing.T) {
 	n.prune(100)
 	dir := filepath.Join(home, ledgerDir)
 	testkit.NoError(t, os.Rename(n.Ledgers[0], dir))
-	if !Damaged(t.Context(), dir) {
+	if !nodefiles.Damaged(t.Context(), dir) {
 		t.Error("without a snapshot: got no damage")
 	}
 	testkit.NoError(t, os.Rename(n.Snapshots[0], filepath.Join(home, snapshotDir)))
-	if Damaged(t.Context(), dir) || First(dir) != 1 || Tip(t.Context(), dir).SeqNo < 155 {
+	if nodefiles.Damaged(t.Context(), dir) || nodefiles.First(dir) != 1 || nodefiles.Tip(t.Context(), dir).SeqNo < 155 {
 		t.Error("with its snapshot: got damage, a gap or no tip")
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"os"
 
 	"synod/internal/base/ctxtime"
+	"synod/internal/managed/backup/backupstore"
 	"synod/internal/verify/ledgercheck"
 )
 
@@ -19,7 +20,7 @@ import (
 //
 // The error wraps ErrNotFound if the backup does not exist, ErrDamaged if it does not verify, and
 // both if a file is missing. After ErrDamaged or ErrUnexpected, Fetch removes the copied files.
-func Fetch(ctx context.Context, st Store, name, dir string, o Options) (*Check, error) {
+func Fetch(ctx context.Context, st backupstore.Store, name, dir string, o Options) (*Check, error) {
 	m, err := Read(ctx, st, name)
 	if err != nil {
 		return nil, err
@@ -55,16 +56,16 @@ func Fetch(ctx context.Context, st Store, name, dir string, o Options) (*Check, 
 }
 
 // open opens a file of the backup.
-func (m *Manifest) open(ctx context.Context, st Store, f File) (io.ReadCloser, error) {
+func (m *Manifest) open(ctx context.Context, st backupstore.Store, f File) (io.ReadCloser, error) {
 	r, err := st.Get(ctx, m.key(f.Path))
-	if errors.Is(err, ErrNotFound) {
+	if errors.Is(err, backupstore.ErrNotFound) {
 		return nil, m.damagedFile(f, fmt.Errorf("%s is missing: %w", f.Path, err))
 	}
 	return r, err
 }
 
 // copyFile writes a file of the backup to w, and checks it against the manifest.
-func (m *Manifest) copyFile(ctx context.Context, st Store, f File, w io.Writer) error {
+func (m *Manifest) copyFile(ctx context.Context, st backupstore.Store, f File, w io.Writer) error {
 	r, err := m.open(ctx, st, f)
 	if err != nil {
 		return err
@@ -98,7 +99,7 @@ func (f File) matches(ctx context.Context, r io.Reader, w io.Writer) (bool, erro
 
 // Verify verifies a backup as Fetch does, in a temporary directory below scratch, and removes the
 // copy. A scratch of "" stands for the system's directory for temporary files.
-func Verify(ctx context.Context, st Store, name, scratch string, o Options) (*Check, error) {
+func Verify(ctx context.Context, st backupstore.Store, name, scratch string, o Options) (*Check, error) {
 	dir, err := os.MkdirTemp(scratch, "synod-verify-")
 	if err != nil {
 		return nil, err

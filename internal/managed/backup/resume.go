@@ -12,6 +12,7 @@ import (
 	"synod/internal/base/backoff"
 	"synod/internal/base/ctxtime"
 	"synod/internal/base/progress"
+	"synod/internal/managed/backup/backupstore"
 )
 
 // The longer a copy takes, the more likely it is interrupted. If it then began again, a large ledger would never get
@@ -43,7 +44,7 @@ func outlast(ctx context.Context, copyBytes int64, do func() error) error {
 
 // copier stores the new files of a backup.
 type copier struct {
-	st         Store
+	st         backupstore.Store
 	meter      *progress.Meter
 	totalBytes int64
 	sentBytes  int64 // without the files that the store already had
@@ -56,10 +57,10 @@ func (c *copier) mayHaveMore() bool { return c.totalBytes >= largeCopyBytes && !
 // alreadyHas reports whether an earlier attempt has stored a file of the nodes, and returns its SHA-256 in hex. It asks
 // a node for the digest, so the file need not be fetched again. After any error, the copy goes the ordinary way.
 func (c *copier) alreadyHas(ctx context.Context, key string, file item, moved io.Writer) (sum string, has bool) {
-	if !c.mayHaveMore() || file.digest == nil || file.check != nil {
+	if !c.mayHaveMore() || file.check != nil {
 		return "", false
 	}
-	sum, err := file.digest(ctx)
+	sum, err := file.AnnouncedDigest(ctx)
 	if err != nil {
 		return "", false
 	}
@@ -76,7 +77,7 @@ func (c *copier) store(ctx context.Context, key string, r io.ReaderAt, want File
 		if err == nil && same {
 			return nil
 		}
-		if !errors.Is(err, ErrNotFound) {
+		if !errors.Is(err, backupstore.ErrNotFound) {
 			recount()
 		} else if !isSnapshot(want) { // the nodes may have a newer snapshot by now
 			c.caughtUp = true
@@ -94,9 +95,9 @@ func (c *copier) store(ctx context.Context, key string, r io.ReaderAt, want File
 
 // Resume prepares a Create that a stopped server may have begun, and returns About.Series for it. It removes what
 // Create cannot use. Ledger files in the series of an earlier backup stay anyway.
-func Resume(ctx context.Context, st Store, name, network string) (series string, err error) {
+func Resume(ctx context.Context, st backupstore.Store, name, network string) (series string, err error) {
 	_, err = Read(ctx, st, name)
-	if !errors.Is(err, ErrNotFound) {
+	if !errors.Is(err, backupstore.ErrNotFound) {
 		return "", err
 	}
 	all, err := claims(ctx, st, func(c claim) bool { return strings.HasPrefix(c.series, seriesPrefix(network)) })
@@ -113,6 +114,6 @@ func Resume(ctx context.Context, st Store, name, network string) (series string,
 	if users[series] != 1 {
 		return "", DropPartial(ctx, st, name)
 	}
-	abortUploads(ctx, st, seriesDir(series))
+	backupstore.AbortUploads(ctx, st, seriesDir(series))
 	return series, nil
 }

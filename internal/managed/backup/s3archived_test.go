@@ -8,6 +8,8 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+
+	"synod/internal/managed/backup/backupstore"
 )
 
 // A lifecycle rule archives the oldest file first, which the next backup would share without reading it.
@@ -36,11 +38,11 @@ func TestBackupSharesNoArchivedFile(t *testing.T) {
 	first := src.grow(20, 10).mustCreate(st, "first", nil)
 	archived.Store(new(first.Manifest.key("ledger/ledger_1-1.committed")))
 	second := src.grow(22, 10).mustCreate(st, "second", first)
-	if !errors.Is(second.Unshared, ErrArchived) {
+	if !errors.Is(second.Unshared, backupstore.ErrArchived) {
 		t.Errorf("got %v, want a new copy because of the archived file", second.Unshared)
 	}
 	intact(t, st, "second")
-	if _, err := Verify(t.Context(), st, "first", t.TempDir(), anyLedger); !errors.Is(err, ErrArchived) || errors.Is(err, ErrDamaged) {
+	if _, err := Verify(t.Context(), st, "first", t.TempDir(), anyLedger); !errors.Is(err, backupstore.ErrArchived) || errors.Is(err, ErrDamaged) {
 		t.Errorf("got %v, want an archived backup that is not damaged", err)
 	}
 	scrubber := Scrubber{Intact: Intact{}}

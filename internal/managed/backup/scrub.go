@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"synod/internal/base/progress"
+	"synod/internal/managed/backup/backupstore"
 	"synod/internal/verify/ledgercheck"
 )
 
@@ -81,12 +82,12 @@ func (s *Scrubber) Idle(now time.Time) bool { return len(s.unread) == 0 && !now.
 // Step continues the check of a backup, or begins it if m is another backup than in the last call. The first step
 // finds each file that is missing or has the wrong size. Step marks all backups that damage affects, and returns
 // the reason. It does so with an error too, if the store refuses a mark.
-func (s *Scrubber) Step(ctx context.Context, st Store, m *Manifest, now time.Time) (damage string, err error) {
+func (s *Scrubber) Step(ctx context.Context, st backupstore.Store, m *Manifest, now time.Time) (damage string, err error) {
 	if s.name != m.Name || !s.created.Equal(m.CreatedAt) {
 		s.scrubbed = scrubbed{name: m.Name, created: m.CreatedAt}
 	}
 	found := s.step(ctx, st, m, now)
-	if errors.Is(found, ErrArchived) { // no restore can read it, so it needs a replacement too
+	if errors.Is(found, backupstore.ErrArchived) { // no restore can read it, so it needs a replacement too
 		s.scrubbed = scrubbed{}
 		return reasonOf(m.Name, found), m.Mark(ctx, st, BadFile, found)
 	}
@@ -101,7 +102,7 @@ func (s *Scrubber) Step(ctx context.Context, st Store, m *Manifest, now time.Tim
 	return reasonOf(m.Name, found), err
 }
 
-func (s *Scrubber) step(ctx context.Context, st Store, m *Manifest, now time.Time) error {
+func (s *Scrubber) step(ctx context.Context, st backupstore.Store, m *Manifest, now time.Time) error {
 	// A long verification may reach the pieces of its listing when they are no longer in the store.
 	reachesOldPieces := s.listed != nil && s.listed.Open != 0 && s.verified >= s.complete && now.Sub(s.listedAt) > ReplacedGrace/2
 	if !now.Before(s.listAt) || reachesOldPieces {
@@ -124,7 +125,7 @@ func (s *Scrubber) step(ctx context.Context, st Store, m *Manifest, now time.Tim
 
 // list finds the files that have to be read. Those with a wrong size come first: only reading one proves the
 // damage, because a store's listing may lag.
-func (s *Scrubber) list(ctx context.Context, st Store, m *Manifest, now time.Time) error {
+func (s *Scrubber) list(ctx context.Context, st backupstore.Store, m *Manifest, now time.Time) error {
 	files, _, err := m.contents(ctx, st, 1)
 	if err != nil {
 		return err
@@ -133,7 +134,7 @@ func (s *Scrubber) list(ctx context.Context, st Store, m *Manifest, now time.Tim
 	if err != nil {
 		return err
 	}
-	byKey := make(map[string]Object, len(objects))
+	byKey := make(map[string]backupstore.Object, len(objects))
 	for _, o := range objects {
 		byKey[o.Key] = o
 	}
@@ -199,7 +200,7 @@ func (s *Scrubber) advance(verified int) {
 }
 
 // verify verifies the next ledger files, and with the last of them the whole backup.
-func (s *Scrubber) verify(ctx context.Context, st Store, stepBytes int64) error {
+func (s *Scrubber) verify(ctx context.Context, st backupstore.Store, stepBytes int64) error {
 	m := s.listed
 	if m == nil || s.Verification == nil {
 		return nil

@@ -13,6 +13,7 @@ import (
 
 	"synod/internal/base/progress"
 	"synod/internal/base/sha256hex"
+	"synod/internal/managed/backup/backupstore"
 )
 
 // A series is a directory with the files that successive backups of one service share. Stores have no locks,
@@ -27,12 +28,9 @@ import (
 //   - A snapshot goes if each other claim has a manifest, and none of these names it.
 
 const (
-	// sharedDir is no valid name of a backup.
-	sharedDir = "_shared/"
-	// claimDir has the claims of all series, <series>.<backup>.
-	claimDir = sharedDir + "claims/"
-	// unsharedName marks a series that no further backup may join.
-	unsharedName = "unshared"
+	sharedDir    = backupstore.SharedDir
+	claimDir     = backupstore.ClaimDir
+	unsharedName = backupstore.UnsharedName
 )
 
 var seriesForm = regexp.MustCompile(`^[0-9a-f]{32}-[0-9a-f]{16}$`)
@@ -60,10 +58,10 @@ func baseKey(series string) string {
 
 // Unshare keeps later backups from sharing the files of one that has failed a check. The mark is in the store,
 // because the check may run anywhere. A forged one only costs a copy.
-func Unshare(ctx context.Context, st Store, name string) error {
+func Unshare(ctx context.Context, st backupstore.Store, name string) error {
 	m, err := Read(ctx, st, name)
 	switch {
-	case errors.Is(err, ErrNotFound), errors.Is(err, ErrDamaged), err == nil && m.Series == "":
+	case errors.Is(err, backupstore.ErrNotFound), errors.Is(err, ErrDamaged), err == nil && m.Series == "":
 		return nil // this says nothing about shared files
 	case err == nil:
 		text := strings.NewReader(name + " has failed a check\n")
@@ -80,13 +78,13 @@ type claim struct{ series, backup string }
 
 func (c claim) key() string { return claimDir + c.series + "." + c.backup }
 
-func (c claim) put(ctx context.Context, st Store) error {
+func (c claim) put(ctx context.Context, st backupstore.Store) error {
 	text := strings.NewReader(c.backup + " uses " + seriesDir(c.series) + "\n")
 	return st.Put(ctx, c.key(), text, text.Size())
 }
 
 // claims returns the claims of a store for which keep is true.
-func claims(ctx context.Context, st Store, keep func(claim) bool) (found []claim, err error) {
+func claims(ctx context.Context, st backupstore.Store, keep func(claim) bool) (found []claim, err error) {
 	objects, err := st.List(ctx, claimDir)
 	for _, o := range objects {
 		var c claim
@@ -101,7 +99,7 @@ func claims(ctx context.Context, st Store, keep func(claim) bool) (found []claim
 // Delete removes a backup, and the shared files that no other backup needs. It removes the manifest
 // first, so that an interrupted Delete leaves no backup that looks complete. It can be repeated.
 // If the error wraps ErrLocked, nothing was removed.
-func Delete(ctx context.Context, st Store, name string) error {
+func Delete(ctx context.Context, st backupstore.Store, name string) error {
 	if err := CheckName(name); err != nil {
 		return err
 	}
@@ -114,23 +112,23 @@ func Delete(ctx context.Context, st Store, name string) error {
 		return err
 	}
 	if len(objects) == 0 && len(own) == 0 {
-		abortUploads(ctx, st, name+"/")
-		return fmt.Errorf("backup %s: %w", name, ErrNotFound)
+		backupstore.AbortUploads(ctx, st, name+"/")
+		return fmt.Errorf("backup %s: %w", name, backupstore.ErrNotFound)
 	}
-	isManifest := func(o Object) bool { return o.Key == name+"/"+manifestName }
+	isManifest := func(o backupstore.Object) bool { return o.Key == name+"/"+manifestName }
 	if slices.ContainsFunc(objects, isManifest) {
 		if err := checkUnlocked(ctx, st, name, objects, own); err != nil {
 			return err
 		}
 	} else {
 		for _, c := range own {
-			abortUploads(ctx, st, seriesDir(c.series))
+			backupstore.AbortUploads(ctx, st, seriesDir(c.series))
 		}
 	}
 	if err := st.Delete(ctx, name+"/"+manifestName); err != nil {
 		return err
 	}
-	abortUploads(ctx, st, name+"/")
+	backupstore.AbortUploads(ctx, st, name+"/")
 	if err := deleteAll(ctx, st, objects); err != nil {
 		return err
 	}
@@ -144,7 +142,7 @@ func Delete(ctx context.Context, st Store, name string) error {
 
 // NameInUse reports whether a store has anything under a name: a backup, the claim of one that is being made, or
 // what is left of one, such as its mark of damage.
-func NameInUse(ctx context.Context, st Store, name string) (bool, error) {
+func NameInUse(ctx context.Context, st backupstore.Store, name string) (bool, error) {
 	objects, err := st.List(ctx, name+"/")
 	if err != nil || len(objects) > 0 {
 		return len(objects) > 0, err
@@ -154,12 +152,12 @@ func NameInUse(ctx context.Context, st Store, name string) (bool, error) {
 }
 
 // DropPartial removes what a failed Create has left. It does nothing if the backup is complete.
-func DropPartial(ctx context.Context, st Store, name string) error {
+func DropPartial(ctx context.Context, st backupstore.Store, name string) error {
 	_, err := Read(ctx, st, name)
-	if errors.Is(err, ErrNotFound) {
+	if errors.Is(err, backupstore.ErrNotFound) {
 		err = Delete(ctx, st, name)
 	}
-	if errors.Is(err, ErrNotFound) {
+	if errors.Is(err, backupstore.ErrNotFound) {
 		return nil
 	}
 	return err
@@ -167,14 +165,14 @@ func DropPartial(ctx context.Context, st Store, name string) error {
 
 // dropStale removes the claims of backups that have failed, which would keep the series and its snapshots for
 // ever. c is the claim of the running backup, and a series has only one.
-func (c claim) dropStale(ctx context.Context, st Store) error {
+func (c claim) dropStale(ctx context.Context, st backupstore.Store) error {
 	names, err := st.Dirs(ctx)
 	if err != nil {
 		return err
 	}
 	stale, err := claims(ctx, st, func(o claim) bool { return o.series == c.series && o != c && !slices.Contains(names, o.backup) })
 	for _, o := range stale {
-		if _, err := Read(ctx, st, o.backup); errors.Is(err, ErrNotFound) {
+		if _, err := Read(ctx, st, o.backup); errors.Is(err, backupstore.ErrNotFound) {
 			_ = st.Delete(ctx, o.key()) //nolint:errcheck // the store may retain it: the next backup retries
 		}
 	}
@@ -182,7 +180,7 @@ func (c claim) dropStale(ctx context.Context, st Store) error {
 }
 
 // release removes the claim of a backup that has no manifest, and the files that only this backup has needed.
-func (c claim) release(ctx context.Context, st Store) error {
+func (c claim) release(ctx context.Context, st backupstore.Store) error {
 	isOther := func(o claim) bool { return o.series == c.series && o != c }
 	// Before the claims, so that it has no snapshot of a backup that begins after them.
 	snapshots, err := st.List(ctx, seriesDir(c.series)+snapshotDir+"/")
@@ -208,7 +206,7 @@ func (c claim) release(ctx context.Context, st Store) error {
 			return err
 		}
 	}
-	abortUploads(ctx, st, seriesDir(c.series))
+	backupstore.AbortUploads(ctx, st, seriesDir(c.series))
 	objects, err := st.List(ctx, seriesDir(c.series))
 	if err != nil {
 		return err
@@ -227,12 +225,12 @@ func (c claim) release(ctx context.Context, st Store) error {
 }
 
 // dropUnused removes the snapshots of a series that none of its backups needs.
-func dropUnused(ctx context.Context, st Store, snapshots []Object, users []claim) error {
+func dropUnused(ctx context.Context, st backupstore.Store, snapshots []backupstore.Object, users []claim) error {
 	used := map[string]bool{}
 	var newest File
 	for _, c := range users {
 		m, err := Read(ctx, st, c.backup)
-		if errors.Is(err, ErrNotFound) || errors.Is(err, ErrDamaged) || errors.Is(err, ErrArchived) {
+		if errors.Is(err, backupstore.ErrNotFound) || errors.Is(err, ErrDamaged) || errors.Is(err, backupstore.ErrArchived) {
 			return nil // the backup may be running, or of a later release: it may need any of them
 		}
 		if err != nil {
@@ -246,27 +244,27 @@ func dropUnused(ctx context.Context, st Store, snapshots []Object, users []claim
 		}
 	}
 	// The next backup may store a newer one again, under the same key.
-	return deleteUnlocked(ctx, st, slices.DeleteFunc(snapshots, func(o Object) bool {
+	return deleteUnlocked(ctx, st, slices.DeleteFunc(snapshots, func(o backupstore.Object) bool {
 		return used[o.Key] || snapshotAt(o.Key) >= snapshotAt(newest.Path)
 	}))
 }
 
 // DropSnapshots removes the snapshots that Append has replaced in a backup. The last of them stays: a restore
 // may be reading it.
-func DropSnapshots(ctx context.Context, st Store, m *Manifest) error {
+func DropSnapshots(ctx context.Context, st backupstore.Store, m *Manifest) error {
 	objects, err := st.List(ctx, m.Name+"/"+snapshotDir+"/")
 	if err != nil {
 		return err
 	}
 	_, at := m.snapshot()
-	objects = slices.DeleteFunc(objects, func(o Object) bool {
+	objects = slices.DeleteFunc(objects, func(o backupstore.Object) bool {
 		return snapshotAt(o.Key) >= at || slices.ContainsFunc(m.Files, func(f File) bool { return m.key(f.Path) == o.Key })
 	})
-	slices.SortFunc(objects, func(a, b Object) int { return cmp.Compare(snapshotAt(a.Key), snapshotAt(b.Key)) })
+	slices.SortFunc(objects, func(a, b backupstore.Object) int { return cmp.Compare(snapshotAt(a.Key), snapshotAt(b.Key)) })
 	return deleteUnlocked(ctx, st, objects[:max(len(objects)-1, 0)])
 }
 
-func deleteAll(ctx context.Context, st Store, objects []Object) error {
+func deleteAll(ctx context.Context, st backupstore.Store, objects []backupstore.Object) error {
 	if len(objects) == 0 {
 		return nil
 	}

@@ -6,12 +6,14 @@ import (
 	"encoding/json"
 	"io"
 	"slices"
+
+	"synod/internal/managed/backup/backupstore"
 )
 
 // WriteTar writes a backup as a tar archive: a directory that shares no file, with the manifest first. It
 // returns an error that wraps ErrDamaged if a file does not match the manifest. The archive is not
 // complete then.
-func WriteTar(ctx context.Context, st Store, m *Manifest, w io.Writer) error {
+func WriteTar(ctx context.Context, st backupstore.Store, m *Manifest, w io.Writer) error {
 	files, lists, err := m.contents(ctx, st, 1)
 	if err != nil {
 		return err

@@ -10,10 +10,11 @@ import (
 	"testing"
 
 	"synod/internal/lab/testkit"
+	"synod/internal/managed/backup/backupstore"
 )
 
 func TestTarArchiveUnpacksToAValidBackup(t *testing.T) {
-	st, err := OpenDir(t.TempDir())
+	st, err := backupstore.OpenDir(t.TempDir())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -33,7 +34,7 @@ func TestTarArchiveUnpacksToAValidBackup(t *testing.T) {
 
 func TestUnpackedBackupHasOnlyWhatItsManifestLists(t *testing.T) {
 	root := t.TempDir()
-	st := testkit.Must(OpenDir(root))
+	st := testkit.Must(backupstore.OpenDir(root))
 	testkit.Must(Append(t.Context(), st, "b", source(t, committedNames(t)...), about))
 	dir := filepath.Join(root, "renamed")
 	testkit.NoError(t, os.Rename(filepath.Join(root, "b"), dir))
@@ -51,7 +52,7 @@ func TestUnpackedBackupHasOnlyWhatItsManifestLists(t *testing.T) {
 }
 
 // unpack returns a store with the content of a backup's archive.
-func unpack(t *testing.T, st Store, m *Manifest) Store {
+func unpack(t *testing.T, st backupstore.Store, m *Manifest) backupstore.Store {
 	t.Helper()
 	var archive bytes.Buffer
 	if err := WriteTar(t.Context(), st, m, &archive); err != nil {

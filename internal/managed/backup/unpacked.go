@@ -12,13 +12,14 @@ import (
 	"strings"
 
 	"synod/internal/base/textfile"
+	"synod/internal/managed/backup/backupstore"
 	"synod/internal/store/hostfile"
 	"synod/internal/store/ledger"
 )
 
 // unpacked is a store with one backup, whose directory may have any name. Only Get knows that name.
 type unpacked struct {
-	Store // the directory above, which has the shared files if the backup is still in its store
+	backupstore.Store // the directory above, which has the shared files if the backup is still in its store
 
 	name, dir string
 }
@@ -26,7 +27,7 @@ type unpacked struct {
 // OpenUnpacked returns the store and the name with which to verify the backup in a directory, such as the
 // content of WriteTar's archive. It refuses ledger files and snapshots that the manifest does not list: a
 // verification would pass over them, but a node would read them.
-func OpenUnpacked(ctx context.Context, dir string) (Store, string, error) {
+func OpenUnpacked(ctx context.Context, dir string) (backupstore.Store, string, error) {
 	dir, err := filepath.Abs(dir)
 	if err != nil {
 		return nil, "", err
@@ -42,7 +43,7 @@ func OpenUnpacked(ctx context.Context, dir string) (Store, string, error) {
 	if json.Unmarshal(text, &named) != nil || CheckName(named.Name) != nil {
 		return nil, "", fmt.Errorf("%w: its manifest cannot be read", ErrDamaged)
 	}
-	st := &unpacked{Store: &dirStore{filepath.Dir(dir)}, name: named.Name, dir: dir}
+	st := &unpacked{Store: backupstore.Dir(filepath.Dir(dir)), name: named.Name, dir: dir}
 	return st, st.name, st.refuseUnlisted(ctx)
 }
 
@@ -54,7 +55,7 @@ func (u *unpacked) Get(ctx context.Context, key string) (io.ReadCloser, error) {
 	if !isOwn {
 		return u.Store.Get(ctx, key)
 	}
-	return (&dirStore{u.dir}).Get(ctx, file)
+	return backupstore.Dir(u.dir).Get(ctx, file)
 }
 
 func (u *unpacked) refuseUnlisted(ctx context.Context) error {

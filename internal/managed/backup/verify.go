@@ -10,6 +10,7 @@ import (
 
 	"synod"
 	"synod/internal/crypto/trusted"
+	"synod/internal/managed/backup/backupstore"
 	"synod/internal/verify/ledgercheck"
 )
 
@@ -75,7 +76,7 @@ func damageError(name string, cause error) error {
 
 // verifyIn copies files to dir, which beginDownload has prepared, and verifies the backup. files has the ledger
 // files from the checkpoint of done on. After a success, done includes them.
-func (m *Manifest) verifyIn(ctx context.Context, st Store, dir string, files []File, done *Progress, o Options) (*Check, error) {
+func (m *Manifest) verifyIn(ctx context.Context, st backupstore.Store, dir string, files []File, done *Progress, o Options) (*Check, error) {
 	err := m.checkPruned(files)
 	if err != nil {
 		return nil, damageError(m.Name, err)
@@ -119,7 +120,7 @@ func (m *Manifest) verifyIn(ctx context.Context, st Store, dir string, files []F
 }
 
 // verifyLedger copies files to dir, and verifies the ledger files among them.
-func (m *Manifest) verifyLedger(ctx context.Context, st Store, dir string, files []File, from *ledgercheck.Checkpoint, o Options) (*ledgercheck.Report, error) {
+func (m *Manifest) verifyLedger(ctx context.Context, st backupstore.Store, dir string, files []File, from *ledgercheck.Checkpoint, o Options) (*ledgercheck.Report, error) {
 	verify := ledgercheck.TrustingEarlier(o.Trusted)
 	if o.TrustFile != nil {
 		verify = o.TrustFile.Verify

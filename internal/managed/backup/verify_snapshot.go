@@ -11,6 +11,8 @@ import (
 
 	"synod"
 	"synod/internal/base/progress"
+	"synod/internal/managed/backup/backupstore"
+	"synod/internal/managed/backup/nodefiles"
 	"synod/internal/store/check"
 	"synod/internal/store/ledger"
 	"synod/internal/store/snapshot"
@@ -22,7 +24,7 @@ var errSnapshot = errors.New("is no valid snapshot of this ledger")
 // verifySnapshot verifies a snapshot against the backup's ledger, which is verified and has these services. proved is
 // false if the ledger lacks the transaction that records the snapshot. That is no damage: the transaction may be in a
 // file that was not complete yet, or a recovery may have dropped it. dir already has the files copied.
-func (m *Manifest) verifySnapshot(ctx context.Context, st Store, dir string, copied []File, f File, services []check.Service) (proved bool, err error) {
+func (m *Manifest) verifySnapshot(ctx context.Context, st backupstore.Store, dir string, copied []File, f File, services []check.Service) (proved bool, err error) {
 	name, _ := ledger.ParseSnapshotName(path.Base(f.Path))
 	entries, err := m.readEntries(ctx, st, dir, copied, name.SeqNo, name.Evidence)
 	if err != nil {
@@ -78,7 +80,7 @@ func matchSnapshot(ctx context.Context, dir string, f File, trust snapshot.Trust
 
 // readEntries returns those of the wanted entries that the backup has. It copies their files to dir, unless
 // they are among those copied.
-func (m *Manifest) readEntries(ctx context.Context, st Store, dir string, copied []File, wanted ...synod.SeqNo) (map[synod.SeqNo]*ledger.Entry, error) {
+func (m *Manifest) readEntries(ctx context.Context, st backupstore.Store, dir string, copied []File, wanted ...synod.SeqNo) (map[synod.SeqNo]*ledger.Entry, error) {
 	files, _, err := m.contents(ctx, st, slices.Min(wanted))
 	if err != nil {
 		return nil, err
@@ -86,7 +88,7 @@ func (m *Manifest) readEntries(ctx context.Context, st Store, dir string, copied
 	found := map[synod.SeqNo]*ledger.Entry{}
 	for _, seqno := range wanted {
 		for _, f := range files {
-			n, ok := committedChunk(path.Base(f.Path))
+			n, ok := nodefiles.CommittedChunk(path.Base(f.Path))
 			if !ok || seqno < n.Start || seqno > n.End {
 				continue
 			}
@@ -112,7 +114,7 @@ func entryIn(ctx context.Context, file string, seqno synod.SeqNo) *ledger.Entry 
 	if err != nil {
 		return nil
 	}
-	f := fileAt(file, info)
+	f := nodefiles.FileAt(file, info)
 	for e, err := range f.Excerpt(ctx, ledger.Excerpt{Before: seqno + 1, Count: 1}) {
 		if err == nil && e.TxID.SeqNo == seqno {
 			return e.Entry

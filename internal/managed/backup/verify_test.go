@@ -15,6 +15,8 @@ import (
 	"synod/internal/base/sha256hex"
 	"synod/internal/crypto/trusted"
 	"synod/internal/lab/testkit/tier"
+	"synod/internal/managed/backup/backupstore"
+	"synod/internal/managed/backup/nodefiles"
 	"synod/internal/store/snapshot"
 )
 
@@ -23,7 +25,7 @@ import (
 type released struct {
 	*Manifest
 	t    *testing.T
-	st   Store
+	st   backupstore.Store
 	keys Options
 }
 
@@ -31,7 +33,7 @@ func newReleased(t *testing.T, release string) *released {
 	t.Helper()
 	b, root := &released{t: t}, t.TempDir()
 	b.must(os.CopyFS(root, os.DirFS("../../../e2e/managed/testdata/release-"+release+"/data/backups")))
-	st, err := OpenDir(root)
+	st, err := backupstore.OpenDir(root)
 	b.must(err)
 	all, _, err := List(t.Context(), st)
 	b.must(err)
@@ -224,7 +226,7 @@ func TestCreateRefusesAnotherServiceAndLeavesOutABadSnapshot(t *testing.T) {
 		}
 		b.must(os.WriteFile(filepath.Join(dir, path.Base(f.Path)), content, 0o600))
 	}
-	st, src := newMemory(), Dirs{Ledgers: []string{dir}, Snapshots: []string{dir}}
+	st, src := newMemory(), nodefiles.Dirs{Ledgers: []string{dir}, Snapshots: []string{dir}}
 	if _, err := Create(t.Context(), st, "a", src, About{Verification: other.keys}, nil, t.TempDir()); !errors.Is(err, ErrUnexpected) {
 		t.Errorf("got %v, want a refusal", err)
 	}
@@ -243,7 +245,7 @@ func TestScrubberVerifiesALongLedgerInSteps(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for certificate, want := range map[string]error{OpenService(t.Context(), ccfLedger): nil, newEntryFiles(t).about.Service: ErrDamaged} {
+	for certificate, want := range map[string]error{nodefiles.OpenService(t.Context(), ccfLedger): nil, newEntryFiles(t).about.Service: ErrDamaged} {
 		keys, err := trusted.ParseList([]byte(certificate))
 		s := Scrubber{Verification: &Options{Trusted: keys}, Scratch: t.TempDir()}
 		s.planVerification(m, m.Files)

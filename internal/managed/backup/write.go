@@ -4,8 +4,6 @@ import (
 	"bytes"
 	"cmp"
 	"context"
-	"crypto/sha256"
-	"encoding/hex"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -15,10 +13,10 @@ import (
 	"time"
 
 	"synod"
-	"synod/internal/base/ctxtime"
 	"synod/internal/base/progress"
 	"synod/internal/base/reboot"
-	"synod/internal/store/ledger"
+	"synod/internal/managed/backup/backupstore"
+	"synod/internal/managed/backup/nodefiles"
 )
 
 // About has the properties that Append writes into a manifest.
@@ -64,9 +62,9 @@ var ErrNothing = errors.New("no committed ledger file yet: trigger a ledger chun
 // Append creates a backup that shares no file, or extends it. It copies the committed ledger files that
 // the backup lacks, a piece of the next one, and the source's newest snapshot if one is due. It writes the manifest after
 // all files were stored and read back. After an error, the backup is as before.
-func Append(ctx context.Context, st Store, name string, src Source, about About) (*Manifest, error) {
+func Append(ctx context.Context, st backupstore.Store, name string, src nodefiles.Source, about About) (*Manifest, error) {
 	m, err := Read(ctx, st, name)
-	if errors.Is(err, ErrNotFound) {
+	if errors.Is(err, backupstore.ErrNotFound) {
 		m = &Manifest{Name: name, CreatedAt: about.Now.UTC()}
 		err = unmark(ctx, st, name, []Finding{BadFile, BadLedger, BadOrigin, BadRecovery}) // of an earlier backup with this name
 	}
@@ -104,7 +102,7 @@ func Append(ctx context.Context, st Store, name string, src Source, about About)
 }
 
 // write stores the manifest.
-func (m *Manifest) write(ctx context.Context, st Store, about About) error {
+func (m *Manifest) write(ctx context.Context, st backupstore.Store, about About) error {
 	if about.Number != nil {
 		next, err := about.Number()
 		if err != nil {
@@ -128,7 +126,7 @@ func (m *Manifest) write(ctx context.Context, st Store, about About) error {
 
 // extend stores the new files of a source, and adds them to m, but not to the manifest in the store. It
 // returns the size of those that it had to send, in bytes. After an error, m is unusable.
-func (m *Manifest) extend(ctx context.Context, st Store, src Source, about About) (added int64, err error) {
+func (m *Manifest) extend(ctx context.Context, st backupstore.Store, src nodefiles.Source, about About) (added int64, err error) {
 	erased := m.Erased
 	news, err := m.plan(ctx, st, src, about)
 	if err != nil || len(news) == 0 {
@@ -173,7 +171,7 @@ func (m *Manifest) extend(ctx context.Context, st Store, src Source, about About
 }
 
 // plan returns the files of a source that the backup needs. It changes m as if the backup had them, but does not list them.
-func (m *Manifest) plan(ctx context.Context, st Store, src Source, about About) (news []item, err error) {
+func (m *Manifest) plan(ctx context.Context, st backupstore.Store, src nodefiles.Source, about About) (news []item, err error) {
 	chunks, err := m.planChunks(ctx, src, about.Now)
 	if err != nil {
 		return nil, err
@@ -189,7 +187,7 @@ func (m *Manifest) plan(ctx context.Context, st Store, src Source, about About) 
 		return nil, ErrNothing
 	}
 	for _, f := range chunks {
-		news = append(news, item{path: ledgerDir + "/" + f.Name, SourceFile: f})
+		news = append(news, item{path: ledgerDir + "/" + f.Name, File: f})
 	}
 
 	erases := about.Erased.SeqNo > m.Erased.SeqNo
@@ -209,7 +207,7 @@ func (m *Manifest) plan(ctx context.Context, st Store, src Source, about About) 
 	if snapshot == nil {
 		return news, nil
 	}
-	first := item{path: snapshotDir + "/" + snapshot.Name, SourceFile: *snapshot}
+	first := item{path: snapshotDir + "/" + snapshot.Name, File: *snapshot}
 	if m.Pruned > 0 && m.Series == "" && !about.Verification.opaqueSnapshots { // Create verifies more
 		first.check = checkSigned(ctx, *snapshot, about.Service)
 	}
@@ -218,27 +216,27 @@ func (m *Manifest) plan(ctx context.Context, st Store, src Source, about About) 
 }
 
 // planChunks is plan for the complete ledger files.
-func (m *Manifest) planChunks(ctx context.Context, src Source, now time.Time) ([]SourceFile, error) {
+func (m *Manifest) planChunks(ctx context.Context, src nodefiles.Source, now time.Time) ([]nodefiles.File, error) {
 	next := cmp.Or(m.Open, m.Last+1)
 	all, err := src.Ledger(ctx, next)
 	if err != nil {
 		return nil, fmt.Errorf("list the nodes' ledger files: %w", err)
 	}
-	chunks, missing := follow(all, next)
+	chunks, missing := nodefiles.Follow(all, next)
 	if missing != 0 {
 		return nil, fmt.Errorf("entry %d is missing in the nodes' committed ledger files: a backup needs every entry, and a node that joined from a snapshot lacks the earlier ones", missing)
 	}
 	if len(chunks) == 0 {
 		return nil, nil
 	}
-	last, _ := committedChunk(chunks[len(chunks)-1].Name)
+	last, _ := nodefiles.CommittedChunk(chunks[len(chunks)-1].Name)
 	if last.End < m.Last {
 		return nil, nil // the pieces have more
 	}
 	m.replacePieces(next, chunks, now)
 	m.Last = last.End
 	for _, f := range chunks {
-		n, _ := committedChunk(f.Name)
+		n, _ := nodefiles.CommittedChunk(f.Name)
 		m.Pruned = max(m.Pruned, n.Pruned)
 		m.GrownBytes += f.SizeBytes
 	}
@@ -248,22 +246,8 @@ func (m *Manifest) planChunks(ctx context.Context, src Source, now time.Time) ([
 // item is a file to copy.
 type item struct {
 	path string // as in File
-	SourceFile
+	nodefiles.File
 	check func(*os.File) error // gets the file before the store does; it may be nil
-}
-
-// seqnoOf returns the sequence number of a snapshot, or 0 for nil.
-func seqnoOf(snapshot *SourceFile) synod.SeqNo {
-	if snapshot == nil {
-		return 0
-	}
-	return snapshotAt(snapshot.Name)
-}
-
-// committedChunk parses a file name. It returns false if this is not a committed ledger file.
-func committedChunk(name string) (ledger.Name, bool) {
-	n, ok := ledger.ParseName(name)
-	return n, ok && n.Committed && !n.Recovery && !n.Ignored
 }
 
 // put stores a file, reads it back and compares. It returns the SHA-256 in hex.
@@ -274,7 +258,7 @@ func (c *copier) put(ctx context.Context, key string, file item) (sum string, er
 		trips.ended(tripsPerFile)
 		return sum, nil
 	}
-	f, sum, err := file.openWithDigest(ctx, trips)
+	f, sum, err := file.OpenWithDigest(ctx, trips)
 	if err != nil {
 		return "", err
 	}
@@ -294,26 +278,9 @@ func (c *copier) put(ctx context.Context, key string, file item) (sum string, er
 	return sum, nil
 }
 
-// openWithDigest opens a file, and returns its SHA-256 in hex.
-func (f *SourceFile) openWithDigest(ctx context.Context, received io.Writer) (*os.File, string, error) {
-	if f.fetch != nil {
-		return f.fetch(ctx, received)
-	}
-	file, err := f.open(ctx, received)
-	if err != nil {
-		return nil, "", err
-	}
-	h := sha256.New()
-	_, err = io.Copy(h, ctxtime.Reader(ctx, io.NewSectionReader(file, 0, f.SizeBytes)))
-	if err != nil {
-		return nil, "", errors.Join(err, file.Close())
-	}
-	return file, hex.EncodeToString(h.Sum(nil)), nil
-}
-
 // putChecked stores r, which has the size and digest of want, and reads it back. moved gets the bytes
 // of both directions.
-func putChecked(ctx context.Context, st Store, key string, r io.ReaderAt, want File, moved io.Writer) error {
+func putChecked(ctx context.Context, st backupstore.Store, key string, r io.ReaderAt, want File, moved io.Writer) error {
 	if err := st.Put(ctx, key, teeReaderAt{r, moved}, want.SizeBytes); err != nil {
 		return err
 	}
@@ -325,27 +292,11 @@ func putChecked(ctx context.Context, st Store, key string, r io.ReaderAt, want F
 }
 
 // isIn reports whether the object with a key is this file. moved gets its bytes.
-func (f File) isIn(ctx context.Context, st Store, key string, moved io.Writer) (bool, error) {
+func (f File) isIn(ctx context.Context, st backupstore.Store, key string, moved io.Writer) (bool, error) {
 	r, err := st.Get(ctx, key)
 	if err != nil {
 		return false, err
 	}
 	defer r.Close()
 	return f.matches(ctx, r, moved)
-}
-
-// LedgerReaches reports whether a committed ledger file of a source has the entry seqno.
-func LedgerReaches(ctx context.Context, src Source, seqno synod.SeqNo) (bool, error) {
-	files, err := src.Ledger(ctx, seqno)
-	return slices.ContainsFunc(files, func(f SourceFile) bool {
-		n, ok := committedChunk(f.Name)
-		return ok && n.End >= seqno
-	}), err
-}
-
-// SnapshotReaches reports whether a source has a committed snapshot of the state after the entry
-// seqno, or of a later one.
-func SnapshotReaches(ctx context.Context, src Source, seqno synod.SeqNo) (bool, error) {
-	f, err := src.Snapshot(ctx)
-	return seqnoOf(f) >= seqno, err
 }

@@ -17,7 +17,7 @@ import (
 
 	"synod"
 	"synod/internal/lab/testkit"
-	"synod/internal/managed/backup"
+	"synod/internal/managed/backup/nodefiles"
 	"synod/internal/managed/follow"
 	"synod/internal/store/kv"
 	"synod/internal/store/ledger"
@@ -34,12 +34,12 @@ func recordedTail(_ context.Context, since synod.SeqNo) ([]byte, error) {
 	return os.ReadFile(filepath.Join(recorded, "ledger_156"))
 }
 
-func newIndex(t testing.TB) (*Index, []backup.SourceFile) {
+func newIndex(t testing.TB) (*Index, []nodefiles.File) {
 	t.Helper()
 	x := &Index{dir: t.TempDir()}
 	testkit.NoError(t, x.reset("service"))
 	t.Cleanup(func() { testkit.NoError(t, x.remove()) })
-	files, err := backup.Dirs{Ledgers: []string{recorded}, Unfinished: true}.Ledger(t.Context(), 1)
+	files, err := nodefiles.Dirs{Ledgers: []string{recorded}, Unfinished: true}.Ledger(t.Context(), 1)
 	testkit.NoError(t, err)
 	return x, files
 }
@@ -47,7 +47,7 @@ func newIndex(t testing.TB) (*Index, []backup.SourceFile) {
 // TestIndexEqualsReplayAtEveryTransaction compares each changed table with a replay of the ledger.
 func TestIndexEqualsReplayAtEveryTransaction(t *testing.T) {
 	x, files := newIndex(t)
-	for _, known := range [][]backup.SourceFile{files[3:], files} { // the first files arrive later
+	for _, known := range [][]nodefiles.File{files[3:], files} { // the first files arrive later
 		for more := true; more; {
 			var err error
 			more, err = x.Update(t.Context(), known, recordedTail, time.Time{})
@@ -106,7 +106,7 @@ func TestFileThatIsFetchedAheadKeepsItsTurn(t *testing.T) {
 	x, _ := newIndex(t)
 	dir := t.TempDir()
 	testkit.NoError(t, os.CopyFS(dir, os.DirFS(recorded)))
-	files, err := backup.Dirs{Ledgers: []string{dir}}.Ledger(t.Context(), 1)
+	files, err := nodefiles.Dirs{Ledgers: []string{dir}}.Ledger(t.Context(), 1)
 	testkit.NoError(t, err)
 	third, until := filepath.Join(dir, files[2].Name), time.Now().Add(time.Hour)
 	testkit.NoError(t, os.Rename(third, third+".away"))
@@ -361,7 +361,7 @@ func TestCompletedFileIsReadOnlyFromWhereTheTailHasEnded(t *testing.T) {
 	dir := t.TempDir()
 	clear(content[8:s.Offset()]) // whoever reads this entry again fails
 	testkit.NoError(t, os.WriteFile(filepath.Join(dir, files[0].Name), content, 0o600))
-	completed := testkit.Must(backup.Dirs{Ledgers: []string{dir}}.Ledger(t.Context(), 1))
+	completed := testkit.Must(nodefiles.Dirs{Ledgers: []string{dir}}.Ledger(t.Context(), 1))
 	_, err := x.readFiles(t.Context(), &batch{}, completed, time.Now())
 	name, _ := ledger.ParseName(files[0].Name)
 	if err != nil || x.last.SeqNo != name.End {

@@ -4,7 +4,7 @@ import (
 	"context"
 	"os"
 
-	"synod/internal/managed/backup"
+	"synod/internal/managed/backup/nodefiles"
 )
 
 // fetcher opens ledger files. It can fetch one in the background, before it is needed.
@@ -20,7 +20,7 @@ type fetched struct {
 }
 
 // begin starts to fetch a file. The caller must call open or stop before it begins another one, and at the end.
-func (f *fetcher) begin(ctx context.Context, file backup.SourceFile) {
+func (f *fetcher) begin(ctx context.Context, file nodefiles.File) {
 	ctx, cancel := context.WithCancel(ctx)
 	result := make(chan fetched, 1)
 	*f = fetcher{name: file.Name, cancel: cancel, result: result}
@@ -33,7 +33,7 @@ func (f *fetcher) begin(ctx context.Context, file backup.SourceFile) {
 }
 
 // open opens a file, which the caller closes.
-func (f *fetcher) open(ctx context.Context, file backup.SourceFile) (*os.File, error) {
+func (f *fetcher) open(ctx context.Context, file nodefiles.File) (*os.File, error) {
 	if f.name != file.Name {
 		f.stop()
 		return file.Open(ctx)

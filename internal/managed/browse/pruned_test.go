@@ -9,7 +9,7 @@ import (
 
 	"synod"
 	"synod/internal/lab/testkit"
-	"synod/internal/managed/backup"
+	"synod/internal/managed/backup/nodefiles"
 	"synod/internal/store/ledger/ledgertest"
 	"synod/internal/store/tables"
 )
@@ -19,7 +19,7 @@ func TestIndexOfAPrunedLedgerHasGovernanceAndCanBeDiscarded(t *testing.T) {
 	defer s.Close()
 	testkit.NoError(t, os.CopyFS(dir, os.DirFS("../../store/ledger/testdata/ledger")))
 	testkit.NoError(t, ledgertest.Prune(dir, 100))
-	files := testkit.Must(backup.Dirs{Ledgers: []string{dir}}.Ledger(t.Context(), 1))
+	files := testkit.Must(nodefiles.Dirs{Ledgers: []string{dir}}.Ledger(t.Context(), 1))
 	noTail := func(context.Context, synod.SeqNo) ([]byte, error) { return make([]byte, 8), nil }
 	testkit.NoError(t, s.With(t.Context(), "service", func(x *Index) error {
 		_, err := x.Update(t.Context(), files, noTail, time.Now().Add(time.Minute))

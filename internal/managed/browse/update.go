@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"synod"
-	"synod/internal/managed/backup"
+	"synod/internal/managed/backup/nodefiles"
 	"synod/internal/managed/follow"
 	"synod/internal/store/kv"
 	"synod/internal/store/ledger"
@@ -25,7 +25,7 @@ type Tail func(ctx context.Context, since synod.SeqNo) ([]byte, error)
 
 // Update reads what is new in a ledger: complete files, and then the tail. It asks for no further file after
 // the time until, and then reports that there is more. After an error, the index is still valid.
-func (x *Index) Update(ctx context.Context, files []backup.SourceFile, tail Tail, until time.Time) (more bool, err error) {
+func (x *Index) Update(ctx context.Context, files []nodefiles.File, tail Tail, until time.Time) (more bool, err error) {
 	defer x.count(files)
 	if first, _ := x.Range(); follow.BeginsBefore(files, first.SeqNo) {
 		if err := x.reset(x.service); err != nil {
@@ -41,7 +41,7 @@ func (x *Index) Update(ctx context.Context, files []backup.SourceFile, tail Tail
 }
 
 // readFiles reads the complete files that continue the index. While it indexes one, a node sends the next.
-func (x *Index) readFiles(ctx context.Context, b *batch, files []backup.SourceFile, until time.Time) (more bool, err error) {
+func (x *Index) readFiles(ctx context.Context, b *batch, files []nodefiles.File, until time.Time) (more bool, err error) {
 	fetcher := &fetcher{}
 	defer fetcher.stop()
 	next := 0 // index of the file after f
@@ -62,7 +62,7 @@ func (x *Index) readFiles(ctx context.Context, b *batch, files []backup.SourceFi
 			return false, err
 		}
 		late := time.Now().After(until)
-		next += slices.IndexFunc(files[next:], func(other backup.SourceFile) bool { return other.Name == f.Name }) + 1
+		next += slices.IndexFunc(files[next:], func(other nodefiles.File) bool { return other.Name == f.Name }) + 1
 		if !late && next < len(files) {
 			fetcher.begin(ctx, files[next])
 		}
@@ -80,7 +80,7 @@ func (x *Index) readFiles(ctx context.Context, b *batch, files []backup.SourceFi
 }
 
 // restOf yields the entries of a complete file from next on, and fetches no others.
-func restOf(ctx context.Context, f backup.SourceFile, next synod.SeqNo) iter.Seq2[*ledger.Entry, error] {
+func restOf(ctx context.Context, f nodefiles.File, next synod.SeqNo) iter.Seq2[*ledger.Entry, error] {
 	name, _ := ledger.ParseName(f.Name)
 	rest := ledger.Excerpt{Before: name.End + 1, Count: int(name.End - next + 1)} //nolint:gosec // follow.Files leaves out files that end before next
 	return func(yield func(*ledger.Entry, error) bool) {
@@ -96,7 +96,7 @@ func restOf(ctx context.Context, f backup.SourceFile, next synod.SeqNo) iter.Seq
 }
 
 // count notes for Progress how much of the files is in the index.
-func (x *Index) count(files []backup.SourceFile) {
+func (x *Index) count(files []nodefiles.File) {
 	x.doneBytes = 0
 	x.totalBytes = 0
 	for _, f := range files {

@@ -15,7 +15,7 @@ import (
 	_ "modernc.org/sqlite" // the driver of the index
 
 	"synod"
-	"synod/internal/managed/backup"
+	"synod/internal/managed/backup/nodefiles"
 	"synod/internal/store/kv"
 	"synod/internal/store/ledger"
 	"synod/internal/store/tables"
@@ -36,7 +36,7 @@ func newStore(t *testing.T, path string) *Store {
 
 func update(t *testing.T, s *Store, service, dir string) {
 	t.Helper()
-	if err := s.Update(t.Context(), "bank", service, backup.Dirs{Ledgers: []string{dir}, Unfinished: true}); err != nil {
+	if err := s.Update(t.Context(), "bank", service, nodefiles.Dirs{Ledgers: []string{dir}, Unfinished: true}); err != nil {
 		t.Fatal(err)
 	}
 }
@@ -255,7 +255,7 @@ func (c *countdown) Err() error {
 func TestTimeoutKeepsWhatWasRead(t *testing.T) {
 	s, whole := newStore(t, filepath.Join(t.TempDir(), "index")), newStore(t, filepath.Join(t.TempDir(), "index"))
 	update(t, whole, "", recorded)
-	src := backup.Dirs{Ledgers: []string{recorded}, Unfinished: true}
+	src := nodefiles.Dirs{Ledgers: []string{recorded}, Unfinished: true}
 	files, err := src.Ledger(t.Context(), 1)
 	if err != nil {
 		t.Fatal(err)
@@ -285,7 +285,7 @@ func TestIndexAdvancesIfEachFileTakesTooLong(t *testing.T) {
 	s := newStore(t, filepath.Join(t.TempDir(), "index"))
 	var last synod.SeqNo
 	for range 3 {
-		err := s.Update(&late{context.WithoutCancel(t.Context())}, "bank", "", backup.Dirs{Ledgers: []string{recorded}})
+		err := s.Update(&late{context.WithoutCancel(t.Context())}, "bank", "", nodefiles.Dirs{Ledgers: []string{recorded}})
 		c, readErr := s.cursor(t.Context(), "bank")
 		if err == nil || readErr != nil || c.id.SeqNo <= last {
 			t.Fatalf("got %v and %v at entry %d, want an interruption after entry %d", err, readErr, c.id.SeqNo, last)
@@ -301,11 +301,11 @@ func (*late) Err() error { return context.DeadlineExceeded }
 
 // busySource calls meanwhile in the middle of an update.
 type busySource struct {
-	backup.Dirs
+	nodefiles.Dirs
 	meanwhile func()
 }
 
-func (s busySource) Ledger(context.Context, synod.SeqNo) ([]backup.SourceFile, error) {
+func (s busySource) Ledger(context.Context, synod.SeqNo) ([]nodefiles.File, error) {
 	s.meanwhile()
 	return nil, nil
 }
@@ -315,7 +315,7 @@ func TestUpdateDoesNotOutwaitItsContextForAnother(t *testing.T) {
 	ended, cancel := context.WithCancel(t.Context())
 	cancel()
 	var second error
-	first := s.Update(t.Context(), "bank", "", busySource{meanwhile: func() { second = s.Update(ended, "bank", "", backup.Dirs{}) }})
+	first := s.Update(t.Context(), "bank", "", busySource{meanwhile: func() { second = s.Update(ended, "bank", "", nodefiles.Dirs{}) }})
 	if first != nil || !errors.Is(second, context.Canceled) {
 		t.Errorf("got %v and %v, want only the second update canceled", first, second)
 	}

@@ -9,7 +9,7 @@ import (
 
 	"synod/client"
 	"synod/internal/base/sha256hex"
-	"synod/internal/managed/backup"
+	"synod/internal/managed/backup/nodefiles"
 	"synod/internal/node/nodewire"
 	"synod/internal/store/kv"
 )
@@ -20,7 +20,7 @@ const pageTime = 2 * time.Second
 // Refresh is Update, but takes the transactions from a node's list of governance. That costs nothing for the transactions of
 // applications. It reads the files only if that fails: the network may be stopped.
 // node may be nil.
-func (s *Store) Refresh(ctx context.Context, key, service string, node *client.Client, files func() (backup.Source, error)) error {
+func (s *Store) Refresh(ctx context.Context, key, service string, node *client.Client, files func() (nodefiles.Source, error)) error {
 	if node != nil {
 		err := s.updateFromNode(ctx, key, service, node)
 		if err == nil || ctx.Err() != nil {

@@ -13,7 +13,7 @@ import (
 	"synod/client"
 	"synod/internal/crypto/identity"
 	"synod/internal/lab/testkit"
-	"synod/internal/managed/backup"
+	"synod/internal/managed/backup/nodefiles"
 	"synod/internal/node/nodewire"
 	"synod/internal/store/kv"
 	"synod/internal/store/ledger"
@@ -81,12 +81,14 @@ func TestListAndFilesContinueEachOther(t *testing.T) {
 	whole := newStore(t, filepath.Join(t.TempDir(), "index"))
 	update(t, whole, "", recorded)
 	want := all(t, whole)
-	files := func() (backup.Source, error) { return backup.Dirs{Ledgers: []string{recorded}, Unfinished: true}, nil }
-	noFiles := func() (backup.Source, error) { return nil, errors.New("the files were read") }
+	files := func() (nodefiles.Source, error) {
+		return nodefiles.Dirs{Ledgers: []string{recorded}, Unfinished: true}, nil
+	}
+	noFiles := func() (nodefiles.Source, error) { return nil, errors.New("the files were read") }
 	l, c := newListing(t)
 	end := l.committed
 	s := newStore(t, filepath.Join(t.TempDir(), "index"))
-	reaches := func(service string, from func() (backup.Source, error), seqno int) {
+	reaches := func(service string, from func() (nodefiles.Source, error), seqno int) {
 		t.Helper()
 		testkit.NoError(t, s.Refresh(t.Context(), "bank", service, c, from))
 		got := testkit.Must(s.cursor(t.Context(), "bank")).id.SeqNo

@@ -12,7 +12,7 @@ import (
 
 	"synod"
 	"synod/internal/base/sha256hex"
-	"synod/internal/managed/backup"
+	"synod/internal/managed/backup/nodefiles"
 	"synod/internal/managed/follow"
 	"synod/internal/store/kv"
 	"synod/internal/store/ledger"
@@ -52,7 +52,7 @@ func (s *Store) lock(ctx context.Context, key string) (release func(), _ error) 
 }
 
 // Update reads what is new in the ledger files of a network. service is the certificate of its service.
-func (s *Store) Update(ctx context.Context, key, service string, src backup.Source) error {
+func (s *Store) Update(ctx context.Context, key, service string, src nodefiles.Source) error {
 	release, err := s.lock(ctx, key)
 	if err != nil {
 		return err
@@ -97,7 +97,7 @@ type entry struct {
 }
 
 // readNew reads the entries after the cursor.
-func (s *Store) readNew(ctx context.Context, key, service string, files []backup.SourceFile) error {
+func (s *Store) readNew(ctx context.Context, key, service string, files []nodefiles.File) error {
 	c, err := s.cursor(ctx, key)
 	if err != nil {
 		return err
@@ -160,7 +160,7 @@ type indexer struct {
 
 // file reads the rest of a ledger file. What is torn or still being written ends it, and so does
 // the end of ctx.
-func (r *indexer) file(ctx context.Context, f backup.SourceFile, name ledger.Name) error {
+func (r *indexer) file(ctx context.Context, f nodefiles.File, name ledger.Name) error {
 	file, err := f.Open(ctx)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil // renamed in between

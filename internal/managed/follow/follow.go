@@ -6,19 +6,19 @@ import (
 	"iter"
 
 	"synod"
-	"synod/internal/managed/backup"
+	"synod/internal/managed/backup/nodefiles"
 	"synod/internal/store/ledger"
 )
 
 // BeginsBefore reports whether a ledger has entries before the first one of an index. A node that
 // joined from a snapshot fetches the earlier files later. An index only grows at its end, so it must
 // then be built again.
-func BeginsBefore(files []backup.SourceFile, first synod.SeqNo) bool {
+func BeginsBefore(files []nodefiles.File, first synod.SeqNo) bool {
 	return len(files) > 0 && nameOf(files[0]).Start < first
 }
 
 // Committed returns the files before the first one that a rollback or a recovery can still change.
-func Committed(files []backup.SourceFile) []backup.SourceFile {
+func Committed(files []nodefiles.File) []nodefiles.File {
 	for i, f := range files {
 		if name := nameOf(f); !name.Committed || name.Recovery {
 			return files[:i]
@@ -30,8 +30,8 @@ func Committed(files []backup.SourceFile) []backup.SourceFile {
 // Files yields the files that continue an index, each with its name. next returns the
 // entry that the index needs, or 0 if it can begin anywhere. It is asked again for each file, because
 // the one before may have ended early. Files stops at a gap, which a later listing may fill.
-func Files(files []backup.SourceFile, next func() synod.SeqNo) iter.Seq2[backup.SourceFile, ledger.Name] {
-	return func(yield func(backup.SourceFile, ledger.Name) bool) {
+func Files(files []nodefiles.File, next func() synod.SeqNo) iter.Seq2[nodefiles.File, ledger.Name] {
+	return func(yield func(nodefiles.File, ledger.Name) bool) {
 		for _, f := range files {
 			name := nameOf(f)
 			needed := next()
@@ -85,7 +85,7 @@ func entries(file io.ReaderAt, size int64, name ledger.Name, next synod.SeqNo, m
 	}
 }
 
-func nameOf(f backup.SourceFile) ledger.Name {
+func nameOf(f nodefiles.File) ledger.Name {
 	name, _ := ledger.ParseName(f.Name) // a source lists only ledger files
 	return name
 }

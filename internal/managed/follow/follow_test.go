@@ -5,11 +5,11 @@ import (
 	"testing"
 
 	"synod"
-	"synod/internal/managed/backup"
+	"synod/internal/managed/backup/nodefiles"
 )
 
 func TestFilesContinueAnIndexWithoutAGap(t *testing.T) {
-	files := []backup.SourceFile{{Name: "ledger_5-9.committed"}, {Name: "ledger_10-19.committed"}, {Name: "ledger_20"}}
+	files := []nodefiles.File{{Name: "ledger_5-9.committed"}, {Name: "ledger_10-19.committed"}, {Name: "ledger_20"}}
 	for name, c := range map[string]struct {
 		next []synod.SeqNo // at first, and after each file
 		want []synod.SeqNo

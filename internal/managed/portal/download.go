@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"synod/internal/managed/backup"
+	"synod/internal/managed/backup/backupstore"
 	"synod/internal/managed/model"
 )
 
@@ -24,7 +25,7 @@ func (p *Portal) downloadBackup(w http.ResponseWriter, r *http.Request) error {
 		return &problem{http.StatusNotFound, "NoDownload", "This service offers no downloads of backups. Read the backup store directly."}
 	}
 	st, m, err := p.findBackup(r.Context(), n, r.PathValue("share"))
-	if errors.Is(err, backup.ErrNotFound) || err == nil && !strings.EqualFold(m.Network, n.ID.ResourceID()) {
+	if errors.Is(err, backupstore.ErrNotFound) || err == nil && !strings.EqualFold(m.Network, n.ID.ResourceID()) {
 		return &problem{http.StatusNotFound, "BackupNotFound", "The network has no such backup."}
 	}
 	if err != nil {
@@ -49,13 +50,13 @@ func (p *Portal) downloadBackup(w http.ResponseWriter, r *http.Request) error {
 }
 
 // findBackup looks in the network's store, and then in the default one.
-func (p *Portal) findBackup(ctx context.Context, n model.Network, name string) (backup.Store, *backup.Manifest, error) {
+func (p *Portal) findBackup(ctx context.Context, n model.Network, name string) (backupstore.Store, *backup.Manifest, error) {
 	st, err := p.c.BackupStore(n)
 	if err != nil {
 		return nil, nil, err
 	}
 	m, err := backup.Read(ctx, st, name)
-	if !errors.Is(err, backup.ErrNotFound) || n.Desired.Backup.Target == "" {
+	if !errors.Is(err, backupstore.ErrNotFound) || n.Desired.Backup.Target == "" {
 		return st, m, err
 	}
 	n.Desired.Backup.Target = ""

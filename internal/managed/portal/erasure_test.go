@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"synod/internal/lab/testkit"
-	"synod/internal/managed/backup"
+	"synod/internal/managed/backup/nodefiles"
 	"synod/internal/managed/browse"
 	"synod/internal/managed/model"
 	"synod/internal/store/ledger/ledgertest"
@@ -42,7 +42,7 @@ func TestPagesOfAPrunedFileSkipNoEntryThatIsLeft(t *testing.T) {
 	dir, p, n := t.TempDir(), &Portal{}, model.Network{}
 	testkit.NoError(t, os.CopyFS(dir, os.DirFS("../../store/ledger/testdata/ledger")))
 	testkit.NoError(t, ledgertest.Prune(dir, 155))
-	files := testkit.Must(backup.Dirs{Ledgers: []string{dir}}.Ledger(t.Context(), 1))
+	files := testkit.Must(nodefiles.Dirs{Ledgers: []string{dir}}.Ledger(t.Context(), 1))
 	gone := 0
 	for _, f := range files {
 		c := chunkOf(f)

@@ -12,6 +12,7 @@ import (
 
 	"synod/internal/managed/azure"
 	"synod/internal/managed/backup"
+	"synod/internal/managed/backup/backupstore"
 	"synod/internal/managed/model"
 )
 
@@ -156,7 +157,7 @@ func TestBackupsOfThePredecessor(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	dir, err := backup.OpenDir(t.TempDir())
+	dir, err := backupstore.OpenDir(t.TempDir())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -171,7 +172,7 @@ func TestBackupsOfThePredecessor(t *testing.T) {
 		}
 	}
 	p := &Portal{c: Config{
-		Store: store, ARM: api, BackupStore: func(model.Network) (backup.Store, error) { return dir, nil },
+		Store: store, ARM: api, BackupStore: func(model.Network) (backupstore.Store, error) { return dir, nil },
 		Backups: func(context.Context, model.Network) ([]model.BackupRecord, error) { return records, nil },
 	}}
 	for user, scope := range map[string]string{"cert:member": n.ID.ResourceID(), "cert:admin": "/subscriptions/s"} {

@@ -12,7 +12,7 @@ import (
 
 	"synod"
 	"synod/internal/managed/azure"
-	"synod/internal/managed/backup"
+	"synod/internal/managed/backup/nodefiles"
 	"synod/internal/managed/model"
 	"synod/internal/store/ledger"
 )
@@ -30,7 +30,7 @@ type ledgerFiles struct {
 // ledgerList has the ledger files of one service, in order.
 type ledgerList struct {
 	service string // see serviceOf
-	files   []backup.SourceFile
+	files   []nodefiles.File
 	marks   map[string]*ledger.Marks // of the files that are not committed, by name; never changed
 }
 
@@ -43,8 +43,8 @@ func serviceOf(n model.Network) string {
 
 // ledgerOf returns the ledger files of a network, in order. It returns a remembered list if this has a
 // committed file that is wanted.
-func (p *Portal) ledgerOf(ctx context.Context, n model.Network, wanted func(ledger.Name) bool) ([]backup.SourceFile, error) {
-	if known := p.ledgers.list(serviceOf(n)).files; slices.ContainsFunc(known, func(f backup.SourceFile) bool {
+func (p *Portal) ledgerOf(ctx context.Context, n model.Network, wanted func(ledger.Name) bool) ([]nodefiles.File, error) {
+	if known := p.ledgers.list(serviceOf(n)).files; slices.ContainsFunc(known, func(f nodefiles.File) bool {
 		name, _ := ledger.ParseName(f.Name)
 		return name.Committed && !name.Recovery && wanted(name)
 	}) {
@@ -74,7 +74,7 @@ func unreadable(err error) error {
 }
 
 // entriesOf yields the last count entries of a ledger file before an entry, or before its end for 0.
-func (p *Portal) entriesOf(ctx context.Context, n model.Network, f backup.SourceFile, before synod.SeqNo, count int) iter.Seq2[ledger.Placed, error] {
+func (p *Portal) entriesOf(ctx context.Context, n model.Network, f nodefiles.File, before synod.SeqNo, count int) iter.Seq2[ledger.Placed, error] {
 	return f.Excerpt(ctx, ledger.Excerpt{Before: before, Count: count, Marks: p.ledgers.list(serviceOf(n)).marks[f.Name]})
 }
 
@@ -89,7 +89,7 @@ func (l *ledgerFiles) list(service string) ledgerList {
 	return ledgerList{}
 }
 
-func (l *ledgerFiles) keepList(service string, files []backup.SourceFile) {
+func (l *ledgerFiles) keepList(service string, files []nodefiles.File) {
 	earlier := l.list(service)
 	list := ledgerList{service, files, map[string]*ledger.Marks{}}
 	for _, f := range files {

@@ -9,7 +9,7 @@ import (
 
 	"synod"
 	"synod/client"
-	"synod/internal/managed/backup"
+	"synod/internal/managed/backup/nodefiles"
 	"synod/internal/managed/decisions"
 	"synod/internal/managed/model"
 	"synod/internal/member/propdiff"
@@ -68,7 +68,7 @@ func (p *Portal) indexed(r *http.Request) (n model.Network, behind bool, err err
 	ctx, cancel := context.WithTimeout(r.Context(), indexWait)
 	defer cancel()
 	node, _ := p.dialPrimary(ctx, n) // without a node, the files are read
-	err = p.c.Decisions.Refresh(ctx, n.Instance(), n.Status.ServiceCertificate, node, func() (backup.Source, error) { return p.c.Ledger(ctx, n) })
+	err = p.c.Decisions.Refresh(ctx, n.Instance(), n.Status.ServiceCertificate, node, func() (nodefiles.Source, error) { return p.c.Ledger(ctx, n) })
 	if err != nil && r.Context().Err() == nil {
 		// What was read before is still true, such as of a paused network.
 		p.c.Logger.DebugContext(ctx, "cannot read the newest proposals of a network", "network", n.ID.Name, "error", err)

@@ -12,7 +12,7 @@ import (
 	"strconv"
 
 	"synod"
-	"synod/internal/managed/backup"
+	"synod/internal/managed/backup/nodefiles"
 	"synod/internal/managed/model"
 	"synod/internal/store/kv"
 	"synod/internal/store/ledger"
@@ -33,7 +33,7 @@ type ledgerRow struct {
 }
 
 // chunkOf describes a ledger file.
-func chunkOf(f backup.SourceFile) ledger.Chunk {
+func chunkOf(f nodefiles.File) ledger.Chunk {
 	n, _ := ledger.ParseName(f.Name)
 	return ledger.Chunk{File: f.Name, First: n.Start, Last: n.End, SizeBytes: f.SizeBytes, Committed: n.Committed, Recovery: n.Recovery, Pruned: n.Pruned}
 }
@@ -80,7 +80,7 @@ func (p *Portal) ledger(_ http.ResponseWriter, r *http.Request, n model.Network)
 
 // lastRows lists the last count entries of a file before an entry, newest first. A pruned file has fewer than its
 // numbers suggest, and a page that left some out would skip them. So it reads ever larger parts of such a file.
-func (p *Portal) lastRows(ctx context.Context, n model.Network, f backup.SourceFile, before synod.SeqNo, count int) ([]ledgerRow, error) {
+func (p *Portal) lastRows(ctx context.Context, n model.Network, f nodefiles.File, before synod.SeqNo, count int) ([]ledgerRow, error) {
 	c := chunkOf(f)
 	for span := count; ; span *= 4 {
 		rows, err := rowsOf(p.entriesOf(ctx, n, f, before, span))
@@ -164,7 +164,7 @@ var (
 )
 
 // findEntry finds an entry in files that may be on nodes.
-func (p *Portal) findEntry(ctx context.Context, n model.Network, files []backup.SourceFile, seqno synod.SeqNo) (*ledger.Entry, string, int64, error) {
+func (p *Portal) findEntry(ctx context.Context, n model.Network, files []nodefiles.File, seqno synod.SeqNo) (*ledger.Entry, string, int64, error) {
 	for _, file := range slices.Backward(files) {
 		c := chunkOf(file)
 		if c.First > seqno || c.Last != 0 && c.Last < seqno {
@@ -204,7 +204,7 @@ func (p *Portal) chunk(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	i := slices.IndexFunc(files, func(f backup.SourceFile) bool { return f.Name == name.String() })
+	i := slices.IndexFunc(files, func(f nodefiles.File) bool { return f.Name == name.String() })
 	if i < 0 {
 		return errNoSuchPage
 	}

@@ -21,7 +21,8 @@ import (
 	"synod/internal/base/redact"
 	"synod/internal/managed/alerts"
 	"synod/internal/managed/azure"
-	"synod/internal/managed/backup"
+	"synod/internal/managed/backup/backupstore"
+	"synod/internal/managed/backup/nodefiles"
 	"synod/internal/managed/browse"
 	"synod/internal/managed/decisions"
 	"synod/internal/managed/model"
@@ -48,7 +49,7 @@ type Config struct {
 	// ProxyOrigin is the configured address of a proxy in front of the server, as armclient.Origin spells it, or "".
 	ProxyOrigin string
 	// Ledger returns the source of a network's ledger files; nil: pages do not show ledgers.
-	Ledger func(ctx context.Context, n model.Network) (backup.Source, error)
+	Ledger func(ctx context.Context, n model.Network) (nodefiles.Source, error)
 	// AskNode reads a path of a node as a member; nil: pages show no requests, tables and versions.
 	AskNode func(ctx context.Context, n model.Network, address, path string) ([]byte, error)
 	// Polling returns the options that mark a client's reads as the server's own; nil: there are none.
@@ -73,7 +74,7 @@ type Config struct {
 	// URL is the portal's address, which ends with a slash.
 	URL string
 	// BackupStore opens the store of a network's backups; nil: pages offer no downloads.
-	BackupStore func(n model.Network) (backup.Store, error)
+	BackupStore func(n model.Network) (backupstore.Store, error)
 	// Releases returns the releases that a network can run, newest first; nil: pages do not list them.
 	Releases func(n model.Network) []Release
 	// Backups lists the backups of a network, newest first; nil: only the last backup

@@ -21,7 +21,7 @@ import (
 	"synod/internal/base/holders"
 	"synod/internal/managed/alerts"
 	"synod/internal/managed/azure"
-	"synod/internal/managed/backup"
+	"synod/internal/managed/backup/nodefiles"
 	"synod/internal/managed/decisions"
 	"synod/internal/managed/model"
 	"synod/internal/managed/notify"
@@ -67,12 +67,12 @@ func newService(t *testing.T, node http.HandlerFunc) *service {
 		Store: store, ARM: api, Files: portal.SampleFiles(t), Token: token, Key: [32]byte{1}, Logger: slog.New(slog.DiscardHandler),
 		Certificate: func() *x509.Certificate { return s.certificate },
 		Now:         func() time.Time { return time.Now().Add(time.Duration(s.moved.Load())) },
-		Ledger: func(context.Context, model.Network) (backup.Source, error) {
+		Ledger: func(context.Context, model.Network) (nodefiles.Source, error) {
 			if s.unread != nil {
 				return nil, s.unread
 			}
 			s.reads.Add(1)
-			return backup.Dirs{Ledgers: []string{filepath.Join("..", "..", "store", "check", "testdata", "ledger")}, Unfinished: true}, nil
+			return nodefiles.Dirs{Ledgers: []string{filepath.Join("..", "..", "store", "check", "testdata", "ledger")}, Unfinished: true}, nil
 		},
 	}
 	s.config.AskNode = func(context.Context, model.Network, string, string) ([]byte, error) {

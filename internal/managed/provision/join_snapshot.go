@@ -8,7 +8,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"synod/internal/managed/backup"
+	"synod/internal/managed/backup/nodefiles"
 	"synod/internal/managed/provision/release"
 	"synod/internal/store/wholefile"
 )
@@ -44,7 +44,7 @@ func fetchSnapshot(ctx context.Context, dir, primary, service string, operator t
 	if err != nil {
 		return err
 	}
-	nodes, err := backup.NewNodes(backup.NodesOptions{
+	nodes, err := nodefiles.NewNodes(nodefiles.NodesOptions{
 		Service: service, Member: operator, Scratch: dir,
 		Addresses: func(context.Context) ([]string, error) { return []string{primary}, nil },
 	})

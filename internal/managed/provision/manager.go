@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"synod/internal/crypto/attest/snp"
-	"synod/internal/managed/backup"
+	"synod/internal/managed/backup/backupstore"
 	"synod/internal/managed/model"
 	"synod/internal/managed/provision/backupjob"
 	"synod/internal/managed/provision/driver"
@@ -63,7 +63,7 @@ type Options struct {
 	Sizes func(n model.Network, now time.Time) ([]headroom.Sample, error)
 
 	// Stores are the allowed backup stores. Scratch is a directory for temporary copies of backups.
-	Stores  backup.Policy
+	Stores  backupstore.Policy
 	Scratch string
 	// Deleted lists the deleted networks. If it is nil, no final backup expires.
 	Deleted func(context.Context) ([]model.Deleted, error)

@@ -21,7 +21,8 @@ import (
 	"synod/internal/lab/testkit/ports"
 	"synod/internal/lab/testkit/preparedkeys"
 	"synod/internal/lab/testkit/tier"
-	"synod/internal/managed/backup"
+	"synod/internal/managed/backup/backupstore"
+	"synod/internal/managed/backup/nodefiles"
 	"synod/internal/managed/model"
 	"synod/internal/managed/provision/backupjob"
 	"synod/internal/managed/provision/driver"
@@ -83,7 +84,7 @@ func (d *fakeDriver) RequestReplacement(context.Context, string, int, bool) erro
 	return d.refuses
 }
 
-func (d *fakeDriver) Files(string, []int) backup.Dirs { return backup.Dirs{} }
+func (d *fakeDriver) Files(string, []int) nodefiles.Dirs { return nodefiles.Dirs{} }
 
 func (d *fakeDriver) CheckDisks(context.Context, string, []int) error { return nil }
 
@@ -158,10 +159,10 @@ func (d *fakeDriver) started() (were, are int) {
 
 // hangingStore is a backup store that does not respond to reads.
 type hangingStore struct {
-	backup.Store
+	backupstore.Store
 
 	mu      sync.Mutex
-	objects []backup.Object
+	objects []backupstore.Object
 }
 
 func (s *hangingStore) String() string { return "a store" }
@@ -174,10 +175,10 @@ func (s *hangingStore) Get(ctx context.Context, _ string) (io.ReadCloser, error)
 func (s *hangingStore) add(key string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.objects = append(s.objects, backup.Object{Key: key})
+	s.objects = append(s.objects, backupstore.Object{Key: key})
 }
 
-func (s *hangingStore) List(context.Context, string) ([]backup.Object, error) {
+func (s *hangingStore) List(context.Context, string) ([]backupstore.Object, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return slices.Clone(s.objects), nil
@@ -186,7 +187,7 @@ func (s *hangingStore) List(context.Context, string) ([]backup.Object, error) {
 func (s *hangingStore) Delete(_ context.Context, key string) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.objects = slices.DeleteFunc(s.objects, func(o backup.Object) bool { return o.Key == key })
+	s.objects = slices.DeleteFunc(s.objects, func(o backupstore.Object) bool { return o.Key == key })
 	return nil
 }
 
@@ -252,7 +253,7 @@ func newIdle(t *testing.T, before func(*model.Store)) *managed {
 	backups := &hangingStore{}
 	m, err := New(Options{
 		Store: store, Driver: d, Operator: op, Releases: releases, Log: slog.New(slog.DiscardHandler), Scratch: scratch,
-		Stores: backup.Policy{Named: map[string]backup.Store{"default": backups}},
+		Stores: backupstore.Policy{Named: map[string]backupstore.Store{"default": backups}},
 	})
 	if err != nil {
 		t.Fatal(err)

@@ -5,7 +5,7 @@ import (
 	"errors"
 
 	"synod/client"
-	"synod/internal/managed/backup"
+	"synod/internal/managed/backup/nodefiles"
 	"synod/internal/managed/decisions"
 	"synod/internal/managed/departures"
 	"synod/internal/managed/model"
@@ -20,7 +20,7 @@ func (r *running) openDepartures(ctx context.Context) (err error) {
 
 // removals reads what is new in a network's ledger, and returns the removals of members.
 func (r *running) removals(ctx context.Context, n model.Network, node *client.Client) ([]decisions.Removal, error) {
-	files := func() (backup.Source, error) { return r.networks.Ledger(ctx, n) }
+	files := func() (nodefiles.Source, error) { return r.networks.Ledger(ctx, n) }
 	behind := r.decisions.Refresh(ctx, n.Instance(), n.Status.ServiceCertificate, node, files)
 	known, err := r.decisions.Removals(context.WithoutCancel(ctx), n.Instance())
 	return known, errors.Join(behind, err)

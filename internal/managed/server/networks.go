@@ -9,7 +9,8 @@ import (
 	"synod/client"
 	"synod/internal/base/hint"
 	"synod/internal/managed/azure"
-	"synod/internal/managed/backup"
+	"synod/internal/managed/backup/backupstore"
+	"synod/internal/managed/backup/nodefiles"
 	"synod/internal/managed/model"
 	"synod/internal/managed/portal"
 	"synod/internal/managed/provision/release"
@@ -30,11 +31,11 @@ type Networks struct {
 	}
 
 	// Stores are the allowed backup stores. The functions are those of a backupjob.Runner.
-	Stores      backup.Policy
+	Stores      backupstore.Policy
 	ListBackups func(ctx context.Context, address string) ([]model.BackupRecord, error)
 	FindBackup  func(ctx context.Context, address, name string) (model.BackupRecord, error)
 	BackupFiles azure.BackupFiles
-	Ledger      func(ctx context.Context, n model.Network) (backup.Source, error)
+	Ledger      func(ctx context.Context, n model.Network) (nodefiles.Source, error)
 	// BackupPolicy, Deleted and AllowCopy are those of azure.Config.
 	BackupPolicy model.BackupPolicy
 	Deleted      func(ctx context.Context) ([]model.Deleted, error)

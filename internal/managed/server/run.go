@@ -26,7 +26,7 @@ import (
 	"synod/internal/managed/alerts"
 	"synod/internal/managed/armclient"
 	"synod/internal/managed/azure"
-	"synod/internal/managed/backup"
+	"synod/internal/managed/backup/backupstore"
 	"synod/internal/managed/browse"
 	"synod/internal/managed/decisions"
 	"synod/internal/managed/departures"
@@ -299,15 +299,15 @@ func (s *Server) openProvision(ctx context.Context, r *running) (*Networks, erro
 
 // backupPolicy opens the backup stores of the configuration, and the server's own directory as the
 // store "default".
-func (s *Server) backupPolicy() (backup.Policy, error) {
-	policy := backup.Policy{Named: map[string]backup.Store{}, Roots: s.Config.Backup.Roots, S3: s.Config.Backup.S3}
-	own, err := backup.OpenDir(s.path("backups"))
+func (s *Server) backupPolicy() (backupstore.Policy, error) {
+	policy := backupstore.Policy{Named: map[string]backupstore.Store{}, Roots: s.Config.Backup.Roots, S3: s.Config.Backup.S3}
+	own, err := backupstore.OpenDir(s.path("backups"))
 	if err != nil {
 		return policy, err
 	}
 	policy.Named["default"] = own
 	for name, address := range s.Config.Backup.Stores {
-		anything := backup.Policy{Roots: []string{"/"}, S3: true, Ambient: true} // the configuration may use any address
+		anything := backupstore.Policy{Roots: []string{"/"}, S3: true, Ambient: true} // the configuration may use any address
 		st, err := anything.Open(address)
 		if err != nil {
 			return policy, fmt.Errorf("backup store %s: %w", name, err)
@@ -332,7 +332,7 @@ func (s *Server) openPortal(r *running, config *tls.Config) error {
 		ProxyOrigin:  r.proxyOrigin,
 		Certificate:  func() *x509.Certificate { return credentials.Served(config) },
 		Ledger:       r.networks.Ledger, Logs: r.networks.LogFiles, Measurements: r.measurements, AskNode: r.networks.AskNode, Polling: r.networks.Polling, Tables: r.tables,
-		BackupStore: func(n model.Network) (backup.Store, error) {
+		BackupStore: func(n model.Network) (backupstore.Store, error) {
 			st, err := r.networks.Stores.Open(n.Desired.Backup.Target)
 			if err != nil {
 				return nil, err

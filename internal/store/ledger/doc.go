@@ -29,7 +29,7 @@
 // it. Readers do not wait for the disk work of the writer. No goroutine of the package
 // outlives the call that started it.
 //
-// Reading order: entry.go and name.go (one entry, one file name), chunk.go (one file),
+// Reading order: entry.go and name.go (one entry, one file name), chunk.go and layout.go (one file),
 // open.go, append.go, truncate.go, skip.go, commit.go, read.go, late.go and receive.go (the Log over
 // many files), pruned.go, pruned_write.go, prune.go and sweep.go (retention),
 // prefix.go, inspect.go, walk.go and leaves.go (for verifiers), snapshot.go, fs.go and slow.go (the disk; package

@@ -19,7 +19,7 @@ const searchedMax = 64 << 20
 func IsDamaged(f io.ReaderAt, size int64, n ledger.Name) bool {
 	s, err := ledger.NewScannerByName(f, size, n)
 	if err != nil {
-		return n.Committed || size >= chunkHeader // else the node ended while it created the file
+		return n.Committed || size >= ledger.ChunkHeaderSize // else the node ended while it created the file
 	}
 	if n.Committed && !s.Complete() {
 		return true

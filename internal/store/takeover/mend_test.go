@@ -35,7 +35,7 @@ func contentOf(dir, name string) []byte {
 func changeEntry(t *testing.T, dir, name string, last bool) {
 	t.Helper()
 	content := contentOf(dir, name)
-	at := int64(chunkHeader)
+	at := int64(ledger.ChunkHeaderSize)
 	n, _ := ledger.ParseName(name)
 	entries := ledger.Excerpt{Count: 1}.Read(bytes.NewReader(content), int64(len(content)), n.Start)
 	for e, err := range entries {

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"context"
 	"crypto/sha256"
-	"encoding/binary"
 	"errors"
 	"fmt"
 	"io"
@@ -21,9 +20,6 @@ import (
 // the copy, the stopped node's file is completed where it is, and the new node shares it under a committed name. The
 // stopped node loses only what follows its last signature, which no service has committed. The file keeps its old
 // name there, because this node may not be the one whose ledger the service continues.
-
-// chunkHeader is the size of a ledger file's header, which has the position of the table after the entries.
-const chunkHeader = 8
 
 // copyReserve is what copies must leave free, for the snapshot and the first entries of the new nodes.
 var copyReserve = ledger.Reserve{Divisor: 20, BytesMax: 1 << 30}
@@ -69,7 +65,7 @@ func share(ctx context.Context, to string, open []ledger.Chunk) error {
 		if part.last == 0 || !isContinued {
 			break // a committed file must not follow an open one
 		}
-		err := part.complete(bytes.NewReader(part.table), part.end)
+		err := part.complete(part.layout.Header(), bytes.NewReader(part.layout.Table()))
 		if err != nil {
 			return err
 		}
@@ -92,10 +88,10 @@ func CompleteLike(open, committed string) bool {
 		return false
 	}
 	return reads(model, func(f io.ReaderAt) bool {
-		var table int64
-		err := binary.Read(io.NewSectionReader(f, 0, chunkHeader), binary.LittleEndian, &table)
-		same := err == nil && reads(c, func(own io.ReaderAt) bool { return sameEntries(own, f, part.end) })
-		return same && part.complete(io.NewSectionReader(f, part.end, model.SizeBytes-part.end), table) == nil
+		header, end := make([]byte, ledger.ChunkHeaderSize), part.layout.End()
+		_, err := f.ReadAt(header, 0)
+		same := err == nil && reads(c, func(own io.ReaderAt) bool { return sameEntries(own, f, end) })
+		return same && part.complete(header, io.NewSectionReader(f, end, model.SizeBytes-end)) == nil
 	})
 }
 
@@ -111,18 +107,17 @@ func chunkAt(path string) (ledger.Chunk, error) {
 // sameEntries reports whether two files have the same bytes between their headers and a position.
 func sameEntries(a, b io.ReaderAt, end int64) bool {
 	x, y := sha256.New(), sha256.New()
-	_, errA := io.Copy(x, io.NewSectionReader(a, chunkHeader, end-chunkHeader))
-	_, errB := io.Copy(y, io.NewSectionReader(b, chunkHeader, end-chunkHeader))
+	_, errA := io.Copy(x, io.NewSectionReader(a, ledger.ChunkHeaderSize, end-ledger.ChunkHeaderSize))
+	_, errB := io.Copy(y, io.NewSectionReader(b, ledger.ChunkHeaderSize, end-ledger.ChunkHeaderSize))
 	return errA == nil && errB == nil && slices.Equal(x.Sum(nil), y.Sum(nil))
 }
 
 // signedPart describes an open file up to its last signature.
 type signedPart struct {
 	path       string
-	last       synod.SeqNo // of that signature; 0 if the file has none, or must stay as it is
-	end        int64       // the position after it
-	table      []byte      // the positions of the entries up to it
-	isComplete bool        // the file has this table already
+	last       synod.SeqNo   // of that signature; 0 if the file has none, or must stay as it is
+	layout     ledger.Layout // of the entries up to it
+	isComplete bool          // the file has this layout already
 }
 
 func signedPartOf(c ledger.Chunk) signedPart {
@@ -132,18 +127,20 @@ func signedPartOf(c ledger.Chunk) signedPart {
 		if err != nil || IsDamaged(f, c.SizeBytes, c.Name()) { // signatures may follow the damage
 			return false
 		}
-		var table []byte
+		var read ledger.Layout
 		var e ledger.Entry
 		for err == nil {
-			table = binary.LittleEndian.AppendUint32(table, uint32(s.Offset())) //nolint:gosec // a node writes no entry beyond 4 GiB
 			_, err = s.NextInto(&e)
+			if err == nil {
+				err = read.Add(e.Raw)
+			}
 			if err == nil && e.IsSignature() {
-				part.last, part.end, part.table = e.TxID.SeqNo, s.Offset(), table
+				part.last, part.layout = e.TxID.SeqNo, read
 			}
 		}
 		part.isComplete = s.Complete()
 		isAllRead := errors.Is(err, io.EOF) || errors.Is(err, ledger.ErrMalformed)
-		return isAllRead && (!part.isComplete || part.end == s.Offset())
+		return isAllRead && (!part.isComplete || part.layout.End() == s.Offset())
 	})
 	if !usable {
 		return signedPart{}
@@ -151,9 +148,9 @@ func signedPartOf(c ledger.Chunk) signedPart {
 	return part
 }
 
-// complete replaces what follows the signed part by rest, which ends with a table at a position. As in a node, the
+// complete replaces what follows the signed part by rest, which ends with the table that header points to. As in a node, the
 // header points to the table only when that is on disk. So an interruption leaves a file that a crash can leave too.
-func (p signedPart) complete(rest io.Reader, table int64) error {
+func (p signedPart) complete(header []byte, rest io.Reader) error {
 	if p.isComplete {
 		return nil
 	}
@@ -161,15 +158,15 @@ func (p signedPart) complete(rest io.Reader, table int64) error {
 	if err != nil {
 		return err
 	}
-	err = f.Truncate(p.end)
+	err = f.Truncate(p.layout.End())
 	if err == nil {
-		_, err = io.Copy(io.NewOffsetWriter(f, p.end), rest)
+		_, err = io.Copy(io.NewOffsetWriter(f, p.layout.End()), rest)
 	}
 	if err == nil {
 		err = f.Sync()
 	}
 	if err == nil {
-		err = binary.Write(io.NewOffsetWriter(f, 0), binary.LittleEndian, table)
+		_, err = f.WriteAt(header, 0)
 	}
 	err = errors.Join(err, f.Sync(), f.Close())
 	if err != nil {

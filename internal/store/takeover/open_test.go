@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"synod/internal/lab/testkit"
+	"synod/internal/store/ledger"
 )
 
 const lastCommitted, itsOpenName = "ledger_62-93.committed", "ledger_62"
@@ -19,17 +20,17 @@ func stoppedIn(t *testing.T, change func(entries []byte) []byte) string {
 	dir := copyWithout(t, "ledger_1??*-???.*", "ledger_156", "ledger_94*", lastCommitted)
 	content := contentOf(recorded, lastCommitted)
 	content = content[:binary.LittleEndian.Uint64(content)]
-	clear(content[:chunkHeader])
+	clear(content[:ledger.ChunkHeaderSize])
 	testkit.NoError(t, os.WriteFile(filepath.Join(dir, itsOpenName), change(content), 0o600))
 	return dir
 }
 
 func withUnsigned(entries []byte) []byte {
-	return slices.Concat(entries, contentOf(recorded, "ledger_94-114.committed")[chunkHeader:200])
+	return slices.Concat(entries, contentOf(recorded, "ledger_94-114.committed")[ledger.ChunkHeaderSize:200])
 }
 
 func withHole(entries []byte) []byte {
-	clear(entries[chunkHeader:40])
+	clear(entries[ledger.ChunkHeaderSize:40])
 	return entries
 }
 

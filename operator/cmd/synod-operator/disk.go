@@ -16,6 +16,8 @@ import (
 	"synod/internal/base/progress"
 	"synod/internal/crypto/trusted"
 	"synod/internal/managed/backup"
+	"synod/internal/managed/backup/backupstore"
+	"synod/internal/managed/backup/nodefiles"
 	"synod/internal/managed/provision/backupjob"
 	"synod/internal/managed/provision/driver"
 	"synod/internal/store/takeover"
@@ -130,15 +132,15 @@ func findMark(disk string) error {
 
 // openTarget opens a backup store whose keys are in the environment, or one with presigned addresses in a
 // file.
-func openTarget(target string) (backup.Store, error) {
+func openTarget(target string) (backupstore.Store, error) {
 	if filepath.IsAbs(target) {
-		return backup.OpenPresigned(target)
+		return backupstore.OpenPresigned(target)
 	}
 	address, err := withKeys(target, os.Getenv(pods.AccessKey), os.Getenv(pods.SecretKey), os.Getenv(pods.SessionToken))
 	if err != nil {
 		return nil, err
 	}
-	return backup.Policy{S3: true}.Open(address)
+	return backupstore.Policy{S3: true}.Open(address)
 }
 
 // reach writes how far the ledger on a disk goes, and whose it is.
@@ -148,9 +150,9 @@ func reach(ctx context.Context, disk, out string, service bool) error {
 		return err
 	}
 	dir := filepath.Join(disk, pods.LedgerDir)
-	r := pods.Reach{Tip: backup.Tip(ctx, dir), First: backup.First(dir), Gap: backup.HasGap(dir), Signer: takeover.LastSigner(dir), Damaged: backup.Damaged(ctx, dir)}
+	r := pods.Reach{Tip: nodefiles.Tip(ctx, dir), First: nodefiles.First(dir), Gap: nodefiles.HasGap(dir), Signer: takeover.LastSigner(dir), Damaged: nodefiles.Damaged(ctx, dir)}
 	if service {
-		r.Service = backup.OpenService(ctx, dir)
+		r.Service = nodefiles.OpenService(ctx, dir)
 	}
 	_, err := os.Stat(filepath.Join(disk, pods.SealedDir, pods.SealedService))
 	r.Sealed = err == nil
@@ -173,7 +175,7 @@ func withKeys(address, access, secret, token string) (string, error) {
 	u.User = url.UserPassword(strings.TrimSpace(access), strings.TrimSpace(secret))
 	if token != "" {
 		q := u.Query()
-		q.Set(backup.SessionTokenParameter, strings.TrimSpace(token))
+		q.Set(backupstore.SessionTokenParameter, strings.TrimSpace(token))
 		u.RawQuery = q.Encode()
 	}
 	return u.String(), nil

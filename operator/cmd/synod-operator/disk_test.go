@@ -12,6 +12,7 @@ import (
 
 	"synod/internal/crypto/trusted"
 	"synod/internal/managed/backup"
+	"synod/internal/managed/backup/nodefiles"
 	"synod/internal/managed/model"
 	"synod/operator/internal/pods"
 )
@@ -45,7 +46,7 @@ func TestFetchTakesOnlyTheBackupOfItsService(t *testing.T) {
 	const data, name = "../../../e2e/managed/testdata/release-0.2.0/data", "bank-20261226-042103"
 	bucket := httptest.NewServer(http.FileServer(http.Dir(data)))
 	defer bucket.Close()
-	own := model.ServiceKey(backup.OpenService(t.Context(), filepath.Join(data, "backups", name, "ledger")))
+	own := model.ServiceKey(nodefiles.OpenService(t.Context(), filepath.Join(data, "backups", name, "ledger")))
 	for key, want := range map[string]error{own: nil, strings.Repeat("0", 64): backup.ErrUnexpected, "": trusted.ErrEmpty} {
 		c := newFetchCommand()
 		c.SetOut(io.Discard)

@@ -40,6 +40,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/metrics/server"
 
 	"synod/internal/managed/backup"
+	"synod/internal/managed/backup/backupstore"
 	"synod/internal/managed/provision"
 	"synod/internal/managed/provision/member"
 	managed "synod/internal/managed/server"
@@ -236,7 +237,7 @@ func newControllerManager(api *rest.Config, namespaces []string, o manager.Optio
 	return manager.New(api, o)
 }
 
-func newDriver(ctx context.Context, m manager.Manager, cluster kubernetes.Interface, f flags, self self, stores backup.Policy, log *slog.Logger) (*pods.Driver, error) {
+func newDriver(ctx context.Context, m manager.Manager, cluster kubernetes.Interface, f flags, self self, stores backupstore.Policy, log *slog.Logger) (*pods.Driver, error) {
 	if err := pods.Index(ctx, m.GetFieldIndexer()); err != nil {
 		return nil, err
 	}

@@ -6,7 +6,7 @@ import (
 	"sync"
 
 	"synod/client"
-	"synod/internal/managed/backup"
+	"synod/internal/managed/backup/nodefiles"
 	"synod/internal/managed/model"
 	"synod/internal/managed/provision/backupjob"
 	"synod/internal/managed/provision/driver"
@@ -25,7 +25,7 @@ type files struct {
 }
 
 // ledger returns the source of a network's ledger files: its running nodes.
-func (f *files) ledger(ctx context.Context, n model.Network) (backup.Source, error) {
+func (f *files) ledger(ctx context.Context, n model.Network) (nodefiles.Source, error) {
 	m, err := f.reader(ctx)
 	if err != nil {
 		return nil, err

@@ -20,7 +20,7 @@ import (
 
 	"synod/internal/managed/armclient"
 	"synod/internal/managed/azure"
-	"synod/internal/managed/backup"
+	"synod/internal/managed/backup/backupstore"
 	"synod/internal/managed/model"
 	"synod/internal/managed/provision/backupjob"
 	"synod/internal/managed/provision/member"
@@ -117,7 +117,7 @@ func Run(ctx context.Context, o Options, started func(*armclient.Info) error) er
 	backups := backupjob.New(f.options)
 	l := &logs{dir: copies, pods: o.Pods, networks: map[string]*networkLogs{}}
 	// Clients put keys into the address. They must not name Secrets, which may be of other networks.
-	given := backup.Policy{Named: stores.Named, S3: true}
+	given := backupstore.Policy{Named: stores.Named, S3: true}
 	networks := &audited{Store: store}
 	lease := &operatorLease{cluster: o.Cluster.GetAPIReader(), namespace: o.Namespace}
 	run := func(ctx context.Context) error {

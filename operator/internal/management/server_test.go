@@ -30,7 +30,7 @@ import (
 
 	"synod/internal/crypto/identity"
 	"synod/internal/managed/armclient"
-	"synod/internal/managed/backup"
+	"synod/internal/managed/backup/backupstore"
 	"synod/internal/managed/model"
 	"synod/internal/managed/provision/member"
 	"synod/operator/api/v1alpha1"
@@ -88,7 +88,7 @@ func newOperator(t *testing.T, config *rest.Config) client.Client {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := store.AddControllers(m, backup.Policy{}); err != nil {
+	if err := store.AddControllers(m, backupstore.Policy{}); err != nil {
 		t.Fatal(err)
 	}
 	if err := m.Add(manager.RunnableFunc(func(ctx context.Context) error { return apiserver.Reconcile(ctx, store) })); err != nil {

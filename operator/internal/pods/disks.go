@@ -17,7 +17,8 @@ import (
 	"synod"
 	"synod/internal/base/ctxtime"
 	"synod/internal/base/progress"
-	"synod/internal/managed/backup"
+	"synod/internal/managed/backup/backupstore"
+	"synod/internal/managed/backup/nodefiles"
 	"synod/internal/managed/model"
 	"synod/internal/managed/provision/driver"
 	"synod/operator/api/v1alpha1"
@@ -48,12 +49,12 @@ const (
 
 // Reach describes the ledger on a disk.
 type Reach struct {
-	Tip     synod.TxID  `json:"tip,omitzero"`      // of backup.Tip; zero without a ledger
-	First   synod.SeqNo `json:"first,omitempty"`   // of backup.First
-	Service string      `json:"service,omitempty"` // of backup.OpenService
+	Tip     synod.TxID  `json:"tip,omitzero"`      // of nodefiles.Tip; zero without a ledger
+	First   synod.SeqNo `json:"first,omitempty"`   // of nodefiles.First
+	Service string      `json:"service,omitempty"` // of nodefiles.OpenService
 	Signer  string      `json:"signer,omitempty"`  // of takeover.LastSigner
-	Damaged bool        `json:"damaged,omitempty"` // of backup.Damaged
-	Gap     bool        `json:"gap,omitempty"`     // of backup.HasGap
+	Damaged bool        `json:"damaged,omitempty"` // of nodefiles.Damaged
+	Gap     bool        `json:"gap,omitempty"`     // of nodefiles.HasGap
 	Sealed  bool        `json:"sealed,omitempty"`
 }
 
@@ -131,7 +132,7 @@ func (d *Driver) filesOf(ctx context.Context, spec driver.NodeSpec) (*files, err
 // renewalOf returns when presigned addresses are renewed. They end with the temporary credentials that have signed them,
 // and a changed ConfigMap needs a minute or two to reach its pod.
 func (d *Driver) renewalOf(list []byte) time.Time {
-	now, until := d.o.Now().UTC(), backup.PresignedUntil(list)
+	now, until := d.o.Now().UTC(), backupstore.PresignedUntil(list)
 	if until.IsZero() {
 		return now.Add(renewEvery)
 	}
@@ -357,10 +358,10 @@ func (d *Driver) furthest(ctx context.Context, k key, resource *v1alpha1.Network
 	if err != nil {
 		return nil, nil, err
 	}
-	tips, reaches := make([]synod.TxID, len(readers)), make([]backup.Reach, len(readers))
+	tips, reaches := make([]synod.TxID, len(readers)), make([]nodefiles.Reach, len(readers))
 	for i, r := range readers {
 		tips[i] = r.reach.Tip
-		reaches[i] = backup.Reach{Tip: r.reach.Tip, First: r.reach.First, Gap: r.reach.Gap, Damaged: r.reach.Damaged || !r.done}
+		reaches[i] = nodefiles.Reach{Tip: r.reach.Tip, First: r.reach.First, Gap: r.reach.Gap, Damaged: r.reach.Damaged || !r.done}
 		n := r.disk
 		if r.done && !retained(n.claim) {
 			n.LedgerFrom = uint64(r.reach.First)
@@ -370,7 +371,7 @@ func (d *Driver) furthest(ctx context.Context, k key, resource *v1alpha1.Network
 			}
 		}
 	}
-	best, keep := backup.FurthestTip(reaches)
+	best, keep := nodefiles.FurthestTip(reaches)
 	if best < 0 {
 		return nil, nil, driver.ErrNoLedger
 	}

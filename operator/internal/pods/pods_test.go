@@ -44,7 +44,7 @@ import (
 
 	"synod/internal/crypto/identity"
 	"synod/internal/lab/testkit"
-	"synod/internal/managed/backup"
+	"synod/internal/managed/backup/backupstore"
 	"synod/internal/managed/model"
 	"synod/internal/managed/provision/driver"
 	"synod/internal/managed/provision/release"
@@ -108,7 +108,7 @@ func newBench(t *testing.T, objects ...client.Object) *bench {
 		Presign: func(_ context.Context, _, address, share string) ([]byte, error) {
 			switch share {
 			case "missing":
-				return nil, backup.ErrNotFound
+				return nil, backupstore.ErrNotFound
 			case "large":
 				return make([]byte, 1<<20), nil
 			}
@@ -582,7 +582,7 @@ func TestRestoreGetsASecretNameAndNoKeys(t *testing.T) {
 		t.Errorf("a backup with too many files: %v", err)
 	}
 	s.Recover.Backup.Share = "missing"
-	if _, err := b.Start(t.Context(), s); !errors.Is(err, backup.ErrNotFound) {
+	if _, err := b.Start(t.Context(), s); !errors.Is(err, backupstore.ErrNotFound) {
 		t.Errorf("a missing backup: %v", err)
 	}
 	if n := len(b.nodes()); n != 3 {

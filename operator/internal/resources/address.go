@@ -10,7 +10,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/types"
 
-	"synod/internal/managed/backup"
+	"synod/internal/managed/backup/backupstore"
 	"synod/internal/managed/model"
 	"synod/operator/api/v1alpha1"
 )
@@ -108,16 +108,16 @@ func shortAddress(address string) string {
 }
 
 // addressKeys returns the keys in an address, and the address without them.
-func addressKeys(address string) (uri string, keys backup.Keys) {
+func addressKeys(address string) (uri string, keys backupstore.Keys) {
 	u, err := url.Parse(address)
 	if err != nil || u.Scheme != "s3" || u.User == nil {
-		return address, backup.Keys{}
+		return address, backupstore.Keys{}
 	}
-	keys = backup.KeysIn(u)
+	keys = backupstore.KeysIn(u)
 	u.User = nil
 	q := u.Query()
-	if q.Has(backup.SessionTokenParameter) {
-		q.Del(backup.SessionTokenParameter)
+	if q.Has(backupstore.SessionTokenParameter) {
+		q.Del(backupstore.SessionTokenParameter)
 		u.RawQuery = q.Encode()
 	}
 	return u.String(), keys

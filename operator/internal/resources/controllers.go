@@ -19,7 +19,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	"synod/internal/base/ctxtime"
-	"synod/internal/managed/backup"
+	"synod/internal/managed/backup/backupstore"
 	"synod/internal/managed/model"
 	"synod/operator/api/v1alpha1"
 )
@@ -36,7 +36,7 @@ const (
 // AddControllers adds the controllers of the store to a manager. They turn what people change with
 // kubectl into operations, make the backups of schedules, and remove old records. Only one process may
 // run them: the manager starts them when it is the leader. stores are the allowed backup stores.
-func (s *Store) AddControllers(m manager.Manager, stores backup.Policy) error {
+func (s *Store) AddControllers(m manager.Manager, stores backupstore.Policy) error {
 	options := controller.Options{MaxConcurrentReconciles: workersMax, SkipNameValidation: ptr.To(true)}
 	add := func(name string, o client.Object, run func(context.Context, types.NamespacedName) (time.Duration, error), operations handler.MapFunc, of ...predicate.Predicate) error {
 		err := builder.ControllerManagedBy(m).Named(name).WithOptions(options).For(o, builder.WithPredicates(of...)).

@@ -22,7 +22,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"synod/internal/lab/testkit"
-	"synod/internal/managed/backup"
+	"synod/internal/managed/backup/backupstore"
 	"synod/internal/managed/model"
 	"synod/operator/api/v1alpha1"
 	"synod/operator/internal/apiserver"
@@ -39,7 +39,7 @@ type operator struct {
 }
 
 // newOperator starts an operator in a new namespace. release is whether there is a release.
-func newOperator(t *testing.T, release bool, stores backup.Policy) *operator {
+func newOperator(t *testing.T, release bool, stores backupstore.Policy) *operator {
 	t.Helper()
 	config := apiserver.Start(t)
 	m := newManager(t, account.Use(t, config, "operator", nil))
@@ -172,7 +172,7 @@ func bank() *v1alpha1.Network {
 
 // TestKubectlAloneChangesANetwork changes a network with kubectl alone.
 func TestKubectlAloneChangesANetwork(t *testing.T) {
-	o := newOperator(t, true, backup.Policy{})
+	o := newOperator(t, true, backupstore.Policy{})
 	close(o.hold)
 	o.release("r2", false)
 	n := bank()
@@ -223,7 +223,7 @@ func TestKubectlAloneChangesANetwork(t *testing.T) {
 }
 
 func TestTheOperatorGetsTheOnlyShareOnlyByChoice(t *testing.T) {
-	o := newOperator(t, true, backup.Policy{})
+	o := newOperator(t, true, backupstore.Policy{})
 	close(o.hold)
 	n := bank()
 	n.Spec.AllowOperatorShare = false
@@ -246,7 +246,7 @@ func TestTheOperatorGetsTheOnlyShareOnlyByChoice(t *testing.T) {
 
 // TestFailureShowsUntilASuccess is told in the network, where people look, until an operation succeeds.
 func TestFailureShowsUntilASuccess(t *testing.T) {
-	o := newOperator(t, true, backup.Policy{})
+	o := newOperator(t, true, backupstore.Policy{})
 	close(o.hold)
 	n := bank()
 	n.Name = "broken"
@@ -275,7 +275,7 @@ func TestFailureShowsUntilASuccess(t *testing.T) {
 
 // TestNetworkGoesWithItsNamespace deletes a network with its namespace, in which nothing new can be made then.
 func TestNetworkGoesWithItsNamespace(t *testing.T) {
-	o := newOperator(t, true, backup.Policy{})
+	o := newOperator(t, true, backupstore.Policy{})
 	close(o.hold)
 	n := bank()
 	o.create(n)
@@ -294,7 +294,7 @@ func TestNetworkGoesWithItsNamespace(t *testing.T) {
 
 // TestProtectionDelaysDeletion is deleted only after its protection ends.
 func TestProtectionDelaysDeletion(t *testing.T) {
-	o := newOperator(t, true, backup.Policy{})
+	o := newOperator(t, true, backupstore.Policy{})
 	close(o.hold)
 	n := bank()
 	n.Spec.DeleteProtection = true
@@ -322,7 +322,7 @@ func TestProtectionDelaysDeletion(t *testing.T) {
 
 // TestOperationsFromKubectlRun creates operations with kubectl.
 func TestOperationsFromKubectlRun(t *testing.T) {
-	o := newOperator(t, true, backup.Policy{})
+	o := newOperator(t, true, backupstore.Policy{})
 	people := func(name, kind, input string) *v1alpha1.Operation {
 		op := &v1alpha1.Operation{ObjectMeta: metav1.ObjectMeta{Name: name}, Spec: v1alpha1.OperationSpec{Network: "bank", Kind: kind}}
 		if input != "" {
@@ -371,7 +371,7 @@ func TestOperationsFromKubectlRun(t *testing.T) {
 
 // TestNetworkWaitsForReleaseAndBackup cannot start before there are a release and its backup.
 func TestNetworkWaitsForReleaseAndBackup(t *testing.T) {
-	o := newOperator(t, false, backup.Policy{})
+	o := newOperator(t, false, backupstore.Policy{})
 	close(o.hold)
 	n := bank()
 	o.create(n)
@@ -440,11 +440,11 @@ func TestNetworkWaitsForReleaseAndBackup(t *testing.T) {
 }
 
 func TestScheduleBeginsWhenTheServiceIsOpen(t *testing.T) {
-	dir, err := backup.OpenDir(t.TempDir())
+	dir, err := backupstore.OpenDir(t.TempDir())
 	if err != nil {
 		t.Fatal(err)
 	}
-	o := newOperator(t, true, backup.Policy{Named: map[string]backup.Store{"default": dir}})
+	o := newOperator(t, true, backupstore.Policy{Named: map[string]backupstore.Store{"default": dir}})
 	close(o.hold)
 	plan := &v1alpha1.ScheduledBackup{ObjectMeta: metav1.ObjectMeta{Name: "rare"}, Spec: v1alpha1.ScheduledBackupSpec{
 		BackupSpec: v1alpha1.BackupSpec{Network: "bank"}, Schedule: "0 3 29 2 *",
@@ -469,11 +469,11 @@ func TestScheduleBeginsWhenTheServiceIsOpen(t *testing.T) {
 
 // TestBackupsRunOnceAndOnSchedule makes one backup, and those of a schedule.
 func TestBackupsRunOnceAndOnSchedule(t *testing.T) {
-	dir, err := backup.OpenDir(t.TempDir())
+	dir, err := backupstore.OpenDir(t.TempDir())
 	if err != nil {
 		t.Fatal(err)
 	}
-	o := newOperator(t, true, backup.Policy{Named: map[string]backup.Store{"default": dir}})
+	o := newOperator(t, true, backupstore.Policy{Named: map[string]backupstore.Store{"default": dir}})
 	close(o.hold)
 	n := bank()
 	o.create(n, &v1alpha1.Backup{ObjectMeta: metav1.ObjectMeta{Name: "monday"}, Spec: v1alpha1.BackupSpec{Network: "bank"}})
@@ -538,7 +538,7 @@ func TestBackupsRunOnceAndOnSchedule(t *testing.T) {
 }
 
 func TestBackupsRunWhileAnOperationWaitsForMembers(t *testing.T) {
-	o := newOperator(t, true, backup.Policy{})
+	o := newOperator(t, true, backupstore.Policy{})
 	n := bank()
 	o.create(n)
 	running := func(count int) (all []model.Operation) {
@@ -575,7 +575,7 @@ func TestBackupsRunWhileAnOperationWaitsForMembers(t *testing.T) {
 
 // TestHalfDoneWritesAreCompleted completes what a process has left that ended between two writes.
 func TestHalfDoneWritesAreCompleted(t *testing.T) {
-	o := newOperator(t, true, backup.Policy{})
+	o := newOperator(t, true, backupstore.Policy{})
 	n := bank()
 	o.create(n)
 	current := func() string {
@@ -646,7 +646,7 @@ func TestCopyGetsNoForeignSecret(t *testing.T) {
 
 // TestFailedRestoreIsRetried is tried again after a change of the spec: as a restore, which fetches the backup.
 func TestFailedRestoreIsRetried(t *testing.T) {
-	o := newOperator(t, true, backup.Policy{})
+	o := newOperator(t, true, backupstore.Policy{})
 	close(o.hold)
 	n := bank()
 	n.Name, n.Spec.RestoreFrom = "broken", &v1alpha1.RestoreSource{Share: "bank-1"}
@@ -661,7 +661,7 @@ func TestFailedRestoreIsRetried(t *testing.T) {
 
 // TestKeysLoseTheirLineEnds are what kubectl create secret --from-file stores.
 func TestKeysLoseTheirLineEnds(t *testing.T) {
-	o := newOperator(t, false, backup.Policy{})
+	o := newOperator(t, false, backupstore.Policy{})
 	o.create(&corev1.Secret{ObjectMeta: metav1.ObjectMeta{Name: "keys"}, StringData: map[string]string{KeyAccess: "a\n", KeySecret: "b\r\n", KeySessionToken: "c\n"}})
 	keys, err := o.Keys(o.namespace + "/keys")
 	if keys.Access != "a" || keys.Secret != "b" || keys.SessionToken != "c" || err != nil {

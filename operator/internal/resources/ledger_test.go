@@ -7,7 +7,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/api/meta"
 
-	"synod/internal/managed/backup"
+	"synod/internal/managed/backup/backupstore"
 	"synod/internal/managed/model"
 	"synod/operator/api/v1alpha1"
 	"synod/operator/internal/founded"
@@ -47,7 +47,7 @@ func TestLedgerSurvivesWritesOfTheAPI(t *testing.T) {
 }
 
 func TestLedgerWaitsUntilItIsUsable(t *testing.T) {
-	o := newOperator(t, true, backup.Policy{})
+	o := newOperator(t, true, backupstore.Policy{})
 	close(o.hold)
 	digest := strings.Repeat("a1", 32)
 	r := &v1alpha1.Release{Spec: v1alpha1.ReleaseSpec{Image: "node", HostData: digest, Ledger: &v1alpha1.LedgerRelease{Image: "ledger", HostData: digest}}}

@@ -9,13 +9,13 @@ import (
 	dto "github.com/prometheus/client_model/go"
 	"k8s.io/apimachinery/pkg/api/meta"
 
-	"synod/internal/managed/backup"
+	"synod/internal/managed/backup/backupstore"
 	"synod/internal/managed/model"
 )
 
 // Only the operator that works reports the networks.
 func TestOnlyTheLeaderReportsNetworks(t *testing.T) {
-	o := newOperator(t, true, backup.Policy{})
+	o := newOperator(t, true, backupstore.Policy{})
 	close(o.hold)
 	n := bank()
 	o.create(n)

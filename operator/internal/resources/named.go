@@ -8,7 +8,7 @@ import (
 	"net/url"
 	"time"
 
-	"synod/internal/managed/backup"
+	"synod/internal/managed/backup/backupstore"
 	"synod/internal/managed/model"
 	"synod/internal/managed/provision/backupjob"
 )
@@ -16,14 +16,14 @@ import (
 // Stores returns the backup stores that networks may use: any S3 store, and those that the operator's
 // configuration names. named has their addresses. The keys of each are in the Secret that the parameter
 // credentials of its address names, as NAMESPACE/SECRET. Only these stores may use the operator's own role.
-func (s *Store) Stores(named map[string]string) (backup.Policy, error) {
-	policy := backup.Policy{S3: true, Keys: s.Keys}
-	all := map[string]backup.Store{}
+func (s *Store) Stores(named map[string]string) (backupstore.Policy, error) {
+	policy := backupstore.Policy{S3: true, Keys: s.Keys}
+	all := map[string]backupstore.Store{}
 	configured := policy
 	configured.Ambient = true
 	for name, address := range named {
 		check := configured
-		check.Keys = func(string) (backup.Keys, error) { return backup.Keys{}, nil } // the Secret may come later
+		check.Keys = func(string) (backupstore.Keys, error) { return backupstore.Keys{}, nil } // the Secret may come later
 		if _, err := check.Open(address); err != nil {
 			return policy, fmt.Errorf("backup store %s: %w", name, err)
 		}
@@ -36,23 +36,23 @@ func (s *Store) Stores(named map[string]string) (backup.Policy, error) {
 // namedStore is a store of the configuration. Its keys open the backups of all namespaces, so each
 // namespace has a directory of its own, and networks only get that. Without a directory, the store does not work.
 type namedStore struct {
-	policy    backup.Policy
+	policy    backupstore.Policy
 	address   string
 	directory string
 }
 
 var (
 	_ backupjob.PartitionedStore = namedStore{}
-	_ backup.Locker              = namedStore{}
-	_ backup.Opener              = namedStore{}
-	_ backup.Versioned           = namedStore{}
+	_ backupstore.Locker         = namedStore{}
+	_ backupstore.Opener         = namedStore{}
+	_ backupstore.Versioned      = namedStore{}
 )
 
 // Of implements backupjob.PartitionedStore. The directory has the name of the network's namespace.
-func (s namedStore) Of(id model.NetworkID) backup.Store { return StoreIn(s, keyOf(id).Namespace) }
+func (s namedStore) Of(id model.NetworkID) backupstore.Store { return StoreIn(s, keyOf(id).Namespace) }
 
 // StoreIn returns the part of a store that the networks of a namespace may use.
-func StoreIn(st backup.Store, namespace string) backup.Store {
+func StoreIn(st backupstore.Store, namespace string) backupstore.Store {
 	if named, ok := st.(namedStore); ok {
 		named.directory = namespace
 		return named
@@ -61,7 +61,7 @@ func StoreIn(st backup.Store, namespace string) backup.Store {
 }
 
 // Partitions implements backupjob.PartitionedStore.
-func (s namedStore) Partitions(ctx context.Context) ([]backup.Store, error) {
+func (s namedStore) Partitions(ctx context.Context) ([]backupstore.Store, error) {
 	st, err := s.policy.Open(s.address)
 	if err != nil {
 		return nil, err
@@ -70,7 +70,7 @@ func (s namedStore) Partitions(ctx context.Context) ([]backup.Store, error) {
 	if err != nil {
 		return nil, err
 	}
-	var all []backup.Store
+	var all []backupstore.Store
 	for _, directory := range directories {
 		if namespaceForm.MatchString(directory) {
 			all = append(all, StoreIn(s, directory))
@@ -79,14 +79,14 @@ func (s namedStore) Partitions(ctx context.Context) ([]backup.Store, error) {
 	return all, nil
 }
 
-// AsOf implements backup.Versioned.
-func (s namedStore) AsOf(at time.Time) backup.Store {
-	s.address = backup.AddressAsOf(s.address, at)
+// AsOf implements backupstore.Versioned.
+func (s namedStore) AsOf(at time.Time) backupstore.Store {
+	s.address = backupstore.AddressAsOf(s.address, at)
 	return s
 }
 
-// Open implements backup.Opener. It opens the directory for each use, so that the store has the present keys.
-func (s namedStore) Open() (backup.Store, error) {
+// Open implements backupstore.Opener. It opens the directory for each use, so that the store has the present keys.
+func (s namedStore) Open() (backupstore.Store, error) {
 	if !namespaceForm.MatchString(s.directory) {
 		return nil, fmt.Errorf("%s: invalid namespace %q", s, s.directory)
 	}
@@ -97,7 +97,7 @@ func (s namedStore) Open() (backup.Store, error) {
 	return s.policy.Open(u.JoinPath(s.directory).String()) //nolint:gosec // a namespace has no dot and no slash
 }
 
-// Put implements backup.Store.
+// Put implements backupstore.Store.
 func (s namedStore) Put(ctx context.Context, key string, r io.ReaderAt, size int64) error {
 	st, err := s.Open()
 	if err != nil {
@@ -106,7 +106,7 @@ func (s namedStore) Put(ctx context.Context, key string, r io.ReaderAt, size int
 	return st.Put(ctx, key, r, size)
 }
 
-// Get implements backup.Store.
+// Get implements backupstore.Store.
 func (s namedStore) Get(ctx context.Context, key string) (io.ReadCloser, error) {
 	st, err := s.Open()
 	if err != nil {
@@ -115,8 +115,8 @@ func (s namedStore) Get(ctx context.Context, key string) (io.ReadCloser, error) 
 	return st.Get(ctx, key)
 }
 
-// List implements backup.Store.
-func (s namedStore) List(ctx context.Context, prefix string) ([]backup.Object, error) {
+// List implements backupstore.Store.
+func (s namedStore) List(ctx context.Context, prefix string) ([]backupstore.Object, error) {
 	st, err := s.Open()
 	if err != nil {
 		return nil, err
@@ -124,7 +124,7 @@ func (s namedStore) List(ctx context.Context, prefix string) ([]backup.Object, e
 	return st.List(ctx, prefix)
 }
 
-// Dirs implements backup.Store.
+// Dirs implements backupstore.Store.
 func (s namedStore) Dirs(ctx context.Context) ([]string, error) {
 	st, err := s.Open()
 	if err != nil {
@@ -133,7 +133,7 @@ func (s namedStore) Dirs(ctx context.Context) ([]string, error) {
 	return st.Dirs(ctx)
 }
 
-// Delete implements backup.Store.
+// Delete implements backupstore.Store.
 func (s namedStore) Delete(ctx context.Context, key string) error {
 	st, err := s.Open()
 	if err != nil {
@@ -142,42 +142,42 @@ func (s namedStore) Delete(ctx context.Context, key string) error {
 	return st.Delete(ctx, key)
 }
 
-// Presign implements backup.Presigner.
+// Presign implements backupstore.Presigner.
 func (s namedStore) Presign(ctx context.Context, keys []string, valid time.Duration) ([]byte, error) {
 	st, err := s.Open()
 	if err != nil {
 		return nil, err
 	}
-	p, ok := st.(backup.Presigner)
+	p, ok := st.(backupstore.Presigner)
 	if !ok {
 		return nil, fmt.Errorf("%s gives no access to single files", s)
 	}
 	return p.Presign(ctx, keys, valid)
 }
 
-// Retention implements backup.Locker.
-func (s namedStore) Retention(ctx context.Context, key string) (backup.Retention, error) {
+// Retention implements backupstore.Locker.
+func (s namedStore) Retention(ctx context.Context, key string) (backupstore.Retention, error) {
 	st, err := s.Open()
-	if l, ok := st.(backup.Locker); ok && err == nil {
+	if l, ok := st.(backupstore.Locker); ok && err == nil {
 		return l.Retention(ctx, key)
 	}
-	return backup.Retention{}, err
+	return backupstore.Retention{}, err
 }
 
-// Retain implements backup.Locker.
-func (s namedStore) Retain(ctx context.Context, key string, r backup.Retention) error {
+// Retain implements backupstore.Locker.
+func (s namedStore) Retain(ctx context.Context, key string, r backupstore.Retention) error {
 	st, err := s.Open()
 	if err != nil {
 		return err
 	}
-	l, ok := st.(backup.Locker)
+	l, ok := st.(backupstore.Locker)
 	if !ok {
 		return fmt.Errorf("%s has no Object Lock", s)
 	}
 	return l.Retain(ctx, key, r)
 }
 
-// String implements backup.Store.
+// String implements backupstore.Store.
 func (s namedStore) String() string {
 	address, _ := addressKeys(s.address)
 	address, _ = SplitAddress(address)

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"synod/internal/managed/backup"
+	"synod/internal/managed/backup/backupstore"
 )
 
 // Opening a store sends no request.
@@ -14,7 +14,7 @@ func TestOnlyConfiguredStoresUseTheOperatorsRole(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, err = StoreIn(stores.Named["offsite"], "bank").(backup.Opener).Open()
+	_, err = StoreIn(stores.Named["offsite"], "bank").(backupstore.Opener).Open()
 	if err != nil {
 		t.Errorf("the configured store: %v", err)
 	}

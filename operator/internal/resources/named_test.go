@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"synod/internal/managed/backup"
+	"synod/internal/managed/backup/backupstore"
 	"synod/internal/managed/model"
 	"synod/internal/managed/provision/backupjob"
 )
@@ -15,8 +16,8 @@ import (
 // its namespace.
 func TestNamedStoreIsolatesNamespaces(t *testing.T) {
 	root := t.TempDir()
-	policy := backup.Policy{Roots: []string{root}}
-	policy.Named = map[string]backup.Store{"all": namedStore{policy: policy, address: "file://" + filepath.ToSlash(root) + "/all"}}
+	policy := backupstore.Policy{Roots: []string{root}}
+	policy.Named = map[string]backupstore.Store{"all": namedStore{policy: policy, address: "file://" + filepath.ToSlash(root) + "/all"}}
 	st, err := policy.Open("store:all")
 	if err != nil {
 		t.Fatal(err)
@@ -29,13 +30,13 @@ func TestNamedStoreIsolatesNamespaces(t *testing.T) {
 	if _, err := backup.Read(t.Context(), bank, "bank-1"); err != nil {
 		t.Errorf("the same namespace: %v", err)
 	}
-	if _, err := backup.Read(t.Context(), shop, "bank-1"); !errors.Is(err, backup.ErrNotFound) {
+	if _, err := backup.Read(t.Context(), shop, "bank-1"); !errors.Is(err, backupstore.ErrNotFound) {
 		t.Errorf("another namespace reads the backup: %v", err)
 	}
 	if all, _, err := backup.List(t.Context(), shop); err != nil || len(all) != 0 {
 		t.Errorf("another namespace lists %d backups (%v)", len(all), err)
 	}
-	if err := backup.Delete(t.Context(), shop, "bank-1"); !errors.Is(err, backup.ErrNotFound) {
+	if err := backup.Delete(t.Context(), shop, "bank-1"); !errors.Is(err, backupstore.ErrNotFound) {
 		t.Errorf("another namespace deletes the backup: %v", err)
 	}
 	for _, key := range []string{"../money/bank-1/manifest.json", "money/bank-1/manifest.json", "/money/bank-1/manifest.json"} {
@@ -44,7 +45,7 @@ func TestNamedStoreIsolatesNamespaces(t *testing.T) {
 			t.Errorf("another namespace reads %s", key)
 		}
 	}
-	for _, one := range []backup.Store{st, StoreIn(st, ""), StoreIn(st, "../money"), StoreIn(st, ".")} {
+	for _, one := range []backupstore.Store{st, StoreIn(st, ""), StoreIn(st, "../money"), StoreIn(st, ".")} {
 		if _, err := one.List(t.Context(), ""); err == nil || !strings.Contains(err.Error(), "invalid namespace") {
 			t.Errorf("%s works without a namespace: %v", one, err)
 		}

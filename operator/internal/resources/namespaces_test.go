@@ -3,14 +3,14 @@ package resources
 import (
 	"testing"
 
-	"synod/internal/managed/backup"
+	"synod/internal/managed/backup/backupstore"
 	"synod/internal/managed/model"
 	"synod/operator/internal/apiserver"
 )
 
 // A page ends after all networks with its last name, because the next one begins after this name.
 func TestPagesWithEqualNames(t *testing.T) {
-	o := newOperator(t, true, backup.Policy{})
+	o := newOperator(t, true, backupstore.Policy{})
 	close(o.hold)
 	for _, name := range []string{"zz-same", "zz-same", "zz-then"} {
 		n := bank()

@@ -10,7 +10,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"synod/internal/lab/testkit"
-	"synod/internal/managed/backup"
+	"synod/internal/managed/backup/backupstore"
 	"synod/internal/managed/model"
 	"synod/operator/api/v1alpha1"
 	"synod/operator/internal/apiserver"
@@ -23,7 +23,7 @@ func withoutStatus(saved client.Object) metav1.ObjectMeta {
 }
 
 func TestRestoredOperationsDoNotRunAgain(t *testing.T) {
-	o := newOperator(t, true, backup.Policy{})
+	o := newOperator(t, true, backupstore.Policy{})
 	close(o.hold)
 	n := bank()
 	o.create(n)
@@ -69,7 +69,7 @@ func TestRestoredOperationsDoNotRunAgain(t *testing.T) {
 }
 
 func TestRestoredBackupsStillNameTheirBackups(t *testing.T) {
-	o := newOperator(t, true, backup.Policy{})
+	o := newOperator(t, true, backupstore.Policy{})
 	close(o.hold)
 	made := &v1alpha1.Backup{ObjectMeta: metav1.ObjectMeta{Name: "monday"}, Spec: v1alpha1.BackupSpec{Network: "bank", Target: &v1alpha1.BackupTarget{URI: "store:far"}}}
 	o.create(bank(), made)

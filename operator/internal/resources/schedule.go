@@ -19,6 +19,7 @@ import (
 
 	meters "synod/internal/base/progress"
 	"synod/internal/managed/backup"
+	"synod/internal/managed/backup/backupstore"
 	"synod/internal/managed/model"
 	"synod/internal/store/tables"
 	"synod/operator/api/v1alpha1"
@@ -30,7 +31,7 @@ const deleteStalled = 2 * time.Minute
 // schedules makes the backups of ScheduledBackups.
 type schedules struct {
 	*Store
-	stores backup.Policy
+	stores backupstore.Policy
 }
 
 // reconcile makes the backup that is due, and removes old ones. The name of a backup has the time at which it
@@ -230,7 +231,7 @@ func (s *schedules) prune(ctx context.Context, o *v1alpha1.ScheduledBackup, made
 			succeeded++
 			if restorable < o.Spec.Keep {
 				e, err := s.look(ctx, b)
-				gone := errors.Is(err, backup.ErrNotFound)
+				gone := errors.Is(err, backupstore.ErrNotFound)
 				if err != nil && !gone {
 					return errors.Join(failed, fmt.Errorf("backup %s: %w", b.Name, err))
 				}
@@ -276,7 +277,7 @@ func (s *schedules) remove(ctx context.Context, b *v1alpha1.Backup) error {
 	if err != nil {
 		return err
 	}
-	if err := backup.Delete(ctx, StoreIn(st, b.Namespace), b.Status.Share); !errors.Is(err, backup.ErrNotFound) {
+	if err := backup.Delete(ctx, StoreIn(st, b.Namespace), b.Status.Share); !errors.Is(err, backupstore.ErrNotFound) {
 		return err
 	}
 	return nil

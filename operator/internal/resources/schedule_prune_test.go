@@ -12,6 +12,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"synod/internal/managed/backup"
+	"synod/internal/managed/backup/backupstore"
 	"synod/operator/api/v1alpha1"
 )
 
@@ -27,7 +28,7 @@ func (d *deletions) Delete(_ context.Context, o client.Object, _ ...client.Delet
 }
 
 func TestDamagedOrMissingBackupDisplacesNoGoodOne(t *testing.T) {
-	st, err := backup.OpenDir(t.TempDir())
+	st, err := backupstore.OpenDir(t.TempDir())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -41,7 +42,7 @@ func TestDamagedOrMissingBackupDisplacesNoGoodOne(t *testing.T) {
 		t.Fatal(err)
 	}
 	deleted := &deletions{}
-	s := &schedules{Store: &Store{client: deleted}, stores: backup.Policy{Named: map[string]backup.Store{"default": st}}}
+	s := &schedules{Store: &Store{client: deleted}, stores: backupstore.Policy{Named: map[string]backupstore.Store{"default": st}}}
 	err = s.prune(t.Context(), &v1alpha1.ScheduledBackup{Spec: v1alpha1.ScheduledBackupSpec{Keep: 1}}, made)
 	if err != nil || !slices.Equal(deleted.names, []string{"old"}) {
 		t.Errorf("got %v, %v, want only the oldest deleted", deleted.names, err)

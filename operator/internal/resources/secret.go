@@ -16,7 +16,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/controller/controllerutil"
 
-	"synod/internal/managed/backup"
+	"synod/internal/managed/backup/backupstore"
 	"synod/internal/managed/model"
 	"synod/operator/api/v1alpha1"
 )
@@ -33,13 +33,13 @@ const (
 )
 
 type keys struct {
-	backup.Keys
+	backupstore.Keys
 	read time.Time
 }
 
-// Keys returns the keys of a backup store, for backup.Policy. name is the parameter credentials of its
+// Keys returns the keys of a backup store, for backupstore.Policy. name is the parameter credentials of its
 // address.
-func (s *Store) Keys(name string) (backup.Keys, error) {
+func (s *Store) Keys(name string) (backupstore.Keys, error) {
 	s.mu.Lock()
 	known, ok := s.keys[name]
 	s.mu.Unlock()
@@ -52,24 +52,24 @@ func (s *Store) Keys(name string) (backup.Keys, error) {
 	found := new(corev1.Secret)
 	if err := s.direct.Get(ctx, types.NamespacedName{Namespace: namespace, Name: short}, found); err != nil {
 		if apierrors.IsNotFound(err) {
-			return backup.Keys{}, fmt.Errorf("the Secret %s in the namespace %s does not exist: create it with the keys %s and %s", short, namespace, KeyAccess, KeySecret)
+			return backupstore.Keys{}, fmt.Errorf("the Secret %s in the namespace %s does not exist: create it with the keys %s and %s", short, namespace, KeyAccess, KeySecret)
 		}
 		if ok && !apierrors.IsForbidden(err) { // a running backup must outlast a restart of the API server
 			return s.keepKeys(name, known.Keys), nil
 		}
-		return backup.Keys{}, explain("read Secret "+name, err)
+		return backupstore.Keys{}, explain("read Secret "+name, err)
 	}
 	// Secrets that are made from files have line ends.
 	value := func(key string) string { return strings.TrimSpace(string(found.Data[key])) }
-	k := backup.Keys{Access: value(KeyAccess), Secret: value(KeySecret), SessionToken: value(KeySessionToken)}
+	k := backupstore.Keys{Access: value(KeyAccess), Secret: value(KeySecret), SessionToken: value(KeySessionToken)}
 	if k.Access == "" || k.Secret == "" {
-		return backup.Keys{}, fmt.Errorf("the Secret %s in the namespace %s needs the keys %s and %s", short, namespace, KeyAccess, KeySecret)
+		return backupstore.Keys{}, fmt.Errorf("the Secret %s in the namespace %s needs the keys %s and %s", short, namespace, KeyAccess, KeySecret)
 	}
 	return s.keepKeys(name, k), nil
 }
 
 // keepKeys keeps the keys of a Secret for keysFor, and returns them.
-func (s *Store) keepKeys(name string, k backup.Keys) backup.Keys {
+func (s *Store) keepKeys(name string, k backupstore.Keys) backupstore.Keys {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if len(s.keys) >= keysMax {

@@ -10,6 +10,8 @@ import (
 
 	"synod"
 	"synod/internal/managed/backup"
+	"synod/internal/managed/backup/backupstore"
+	"synod/internal/managed/backup/nodefiles"
 	"synod/internal/managed/model"
 )
 
@@ -44,7 +46,7 @@ func (r *Runner) backUp(ctx context.Context, n model.Network, op model.Operation
 	for try := 1; ; try++ {
 		n = r.awaitPrimary(ctx, n)
 		made, commit, err = r.rotateAndCopy(ctx, n, st, name, in, report)
-		wasPruned := errors.Is(err, backup.ErrChanged) && r.readRetention(ctx, n).Horizon > 0
+		wasPruned := errors.Is(err, nodefiles.ErrChanged) && r.readRetention(ctx, n).Horizon > 0
 		if !wasPruned || try == changedTries {
 			break
 		}
@@ -104,7 +106,7 @@ func missingEntries(n model.Network, b model.BackupRecord) string {
 }
 
 // rotateAndCopy is one attempt at a backup. It also returns the commit at which the network has ended its ledger file.
-func (r *Runner) rotateAndCopy(ctx context.Context, n model.Network, st backup.Store, name string, in model.BackupInput,
+func (r *Runner) rotateAndCopy(ctx context.Context, n model.Network, st backupstore.Store, name string, in model.BackupInput,
 	report func(name, status, message string),
 ) (*backup.Created, commitPoint, error) {
 	base := r.loadBase(ctx, n.ID, st)
@@ -138,7 +140,7 @@ func (r *Runner) rotateAndCopy(ctx context.Context, n model.Network, st backup.S
 }
 
 // create makes a backup. After an error, the copied files stay for another attempt, or for dropFailed.
-func (r *Runner) create(ctx context.Context, n model.Network, st backup.Store, name string, about backup.About, base *backup.Base, src backup.Source) (made *backup.Created, err error) {
+func (r *Runner) create(ctx context.Context, n model.Network, st backupstore.Store, name string, about backup.About, base *backup.Base, src nodefiles.Source) (made *backup.Created, err error) {
 	about.Series, err = backup.Resume(ctx, st, name, about.Network)
 	if err != nil {
 		return nil, err
@@ -150,7 +152,7 @@ func (r *Runner) create(ctx context.Context, n model.Network, st backup.Store, n
 }
 
 // dropFailed removes the files of a backup that has failed with an error.
-func (r *Runner) dropFailed(ctx context.Context, id model.NetworkID, st backup.Store, name string, cause error) {
+func (r *Runner) dropFailed(ctx context.Context, id model.NetworkID, st backupstore.Store, name string, cause error) {
 	if ctx.Err() != nil { // see Undo
 		return
 	}
@@ -164,7 +166,7 @@ func (r *Runner) dropFailed(ctx context.Context, id model.NetworkID, st backup.S
 
 // protect extends the retention of a new backup's files, and makes it the base of the next one. It returns
 // sentences for the user.
-func (r *Runner) protect(ctx context.Context, id model.NetworkID, st backup.Store, made *backup.Created) (note string, err error) {
+func (r *Runner) protect(ctx context.Context, id model.NetworkID, st backupstore.Store, made *backup.Created) (note string, err error) {
 	if made.Unshared != nil {
 		r.o.Log.WarnContext(ctx, "cannot share the files of the previous backup", "network", id.Name, "err", made.Unshared.Error())
 		note = ". All files were copied again: " + made.Unshared.Error()
@@ -223,7 +225,7 @@ func (r *Runner) Undo(ctx context.Context, n model.Network, op model.Operation) 
 		name, remove = Name(n, op), backup.DropPartial
 	}
 	err = remove(ctx, st, name)
-	if err != nil && !errors.Is(err, backup.ErrNotFound) {
+	if err != nil && !errors.Is(err, backupstore.ErrNotFound) {
 		return "The partial backup is still in the store: " + name + ".", nil
 	}
 	return "The copied files were removed.", nil

@@ -17,6 +17,7 @@ import (
 
 	"synod/internal/base/sha256hex"
 	"synod/internal/managed/backup"
+	"synod/internal/managed/backup/backupstore"
 	"synod/internal/managed/model"
 	"synod/internal/store/wholefile"
 )
@@ -40,7 +41,7 @@ func (r *Runner) baseDir(id model.NetworkID) string {
 	return filepath.Join(r.o.Scratch, "backup-"+strings.ReplaceAll(r.o.Key(id), "/", "_"))
 }
 
-func (r *Runner) basePath(id model.NetworkID, st backup.Store) string {
+func (r *Runner) basePath(id model.NetworkID, st backupstore.Store) string {
 	return filepath.Join(r.baseDir(id), sha256hex.Sum([]byte(st.String()))+".json")
 }
 
@@ -50,11 +51,11 @@ const baseMax = 16 << 20
 func (r *Runner) baseInStore() bool { return r.RemoteDisks() && r.o.Operator != nil }
 
 // baseMAC binds a base to its network and its store.
-func (r *Runner) baseMAC(id model.NetworkID, st backup.Store, text []byte) ([]byte, error) {
+func (r *Runner) baseMAC(id model.NetworkID, st backupstore.Store, text []byte) ([]byte, error) {
 	return r.o.Operator.MAC(fmt.Sprintf("synod backup base %q %q", r.o.Key(id), st.String()), text)
 }
 
-func (r *Runner) readBase(ctx context.Context, id model.NetworkID, st backup.Store) ([]byte, error) {
+func (r *Runner) readBase(ctx context.Context, id model.NetworkID, st backupstore.Store) ([]byte, error) {
 	if !r.baseInStore() {
 		return os.ReadFile(r.basePath(id, st))
 	}
@@ -67,7 +68,7 @@ func (r *Runner) readBase(ctx context.Context, id model.NetworkID, st backup.Sto
 		return nil, err
 	}
 	if len(stored) < sha256.Size { // see dropBase
-		return nil, backup.ErrNotFound
+		return nil, backupstore.ErrNotFound
 	}
 	text := stored[sha256.Size:]
 	mac, err := r.baseMAC(id, st, text)
@@ -80,15 +81,15 @@ func (r *Runner) readBase(ctx context.Context, id model.NetworkID, st backup.Sto
 	return text, nil
 }
 
-func putBase(ctx context.Context, id model.NetworkID, st backup.Store, stored []byte) error {
+func putBase(ctx context.Context, id model.NetworkID, st backupstore.Store, stored []byte) error {
 	return st.Put(ctx, backup.BaseKey(id.ResourceID()), bytes.NewReader(stored), int64(len(stored)))
 }
 
 // loadBaseFile returns an empty record if there is none, and after an error.
-func (r *Runner) loadBaseFile(ctx context.Context, id model.NetworkID, st backup.Store) (baseFile, error) {
+func (r *Runner) loadBaseFile(ctx context.Context, id model.NetworkID, st backupstore.Store) (baseFile, error) {
 	var f baseFile
 	text, err := r.readBase(ctx, id, st)
-	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, backup.ErrNotFound) {
+	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, backupstore.ErrNotFound) {
 		return f, nil
 	}
 	if err == nil {
@@ -104,7 +105,7 @@ func (r *Runner) loadBaseFile(ctx context.Context, id model.NetworkID, st backup
 }
 
 // loadBase returns the base for a network's next backup in a store, or nil.
-func (r *Runner) loadBase(ctx context.Context, id model.NetworkID, st backup.Store) *backup.Base {
+func (r *Runner) loadBase(ctx context.Context, id model.NetworkID, st backupstore.Store) *backup.Base {
 	f, err := r.loadBaseFile(ctx, id, st)
 	if err != nil {
 		r.o.Log.WarnContext(ctx, "cannot read the record of the previous backup; copying all files", "network", id.Name, "err", err.Error())
@@ -116,7 +117,7 @@ func (r *Runner) loadBase(ctx context.Context, id model.NetworkID, st backup.Sto
 }
 
 // loadUnfinished returns how far an interrupted backup was verified, or nil.
-func (r *Runner) loadUnfinished(ctx context.Context, id model.NetworkID, st backup.Store) *backup.Unfinished {
+func (r *Runner) loadUnfinished(ctx context.Context, id model.NetworkID, st backupstore.Store) *backup.Unfinished {
 	f, _ := r.loadBaseFile(ctx, id, st) // loadBase has logged the error
 	return f.Unfinished
 }
@@ -125,7 +126,7 @@ func (r *Runner) loadUnfinished(ctx context.Context, id model.NetworkID, st back
 const saveUnfinishedMax = 5 * time.Second
 
 // saveUnfinished records how far a backup is verified. The backup goes on after a failure, which only costs time.
-func (r *Runner) saveUnfinished(ctx context.Context, id model.NetworkID, st backup.Store, u *backup.Unfinished) {
+func (r *Runner) saveUnfinished(ctx context.Context, id model.NetworkID, st backupstore.Store, u *backup.Unfinished) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), saveUnfinishedMax)
 	defer cancel()
 	f, err := r.loadBaseFile(ctx, id, st)
@@ -138,11 +139,11 @@ func (r *Runner) saveUnfinished(ctx context.Context, id model.NetworkID, st back
 	}
 }
 
-func (r *Runner) saveBase(ctx context.Context, id model.NetworkID, st backup.Store, b backup.Base) error {
+func (r *Runner) saveBase(ctx context.Context, id model.NetworkID, st backupstore.Store, b backup.Base) error {
 	return r.saveBaseFile(ctx, id, st, baseFile{Base: b})
 }
 
-func (r *Runner) saveBaseFile(ctx context.Context, id model.NetworkID, st backup.Store, f baseFile) error {
+func (r *Runner) saveBaseFile(ctx context.Context, id model.NetworkID, st backupstore.Store, f baseFile) error {
 	f.Version = baseVersion
 	text, err := json.Marshal(f)
 	if err != nil {
@@ -162,12 +163,12 @@ func (r *Runner) saveBaseFile(ctx context.Context, id model.NetworkID, st backup
 }
 
 // dropBase makes the next backup of a network in a store begin a new series.
-func (r *Runner) dropBase(ctx context.Context, id model.NetworkID, st backup.Store) {
+func (r *Runner) dropBase(ctx context.Context, id model.NetworkID, st backupstore.Store) {
 	if !r.baseInStore() {
 		r.removeBases(ctx, id, r.basePath(id, st))
 		return
 	}
-	if _, err := r.readBase(ctx, id, st); errors.Is(err, backup.ErrNotFound) {
+	if _, err := r.readBase(ctx, id, st); errors.Is(err, backupstore.ErrNotFound) {
 		return
 	}
 	// The credentials may not allow deletion.

@@ -12,6 +12,8 @@ import (
 	"testing"
 
 	"synod/internal/managed/backup"
+	"synod/internal/managed/backup/backupstore"
+	"synod/internal/managed/backup/nodefiles"
 	"synod/internal/managed/model"
 	"synod/internal/managed/provision/driver"
 	"synod/internal/managed/provision/member"
@@ -19,13 +21,13 @@ import (
 )
 
 func TestBaseIsKeptUntilItsBackupIsDamaged(t *testing.T) {
-	st, err := backup.OpenDir(t.TempDir())
-	other, otherErr := backup.OpenDir(t.TempDir())
+	st, err := backupstore.OpenDir(t.TempDir())
+	other, otherErr := backupstore.OpenDir(t.TempDir())
 	if err := errors.Join(err, otherErr); err != nil {
 		t.Fatal(err)
 	}
 	ctx := t.Context()
-	o := Options{Store: &rig{}, Key: keyByName, Scratch: t.TempDir(), Log: slog.New(slog.DiscardHandler), Stores: backup.Policy{Named: map[string]backup.Store{"default": st}}}
+	o := Options{Store: &rig{}, Key: keyByName, Scratch: t.TempDir(), Log: slog.New(slog.DiscardHandler), Stores: backupstore.Policy{Named: map[string]backupstore.Store{"default": st}}}
 	made, err := backup.Create(ctx, st, "one", oneFile, backup.About{Verification: backup.Options{WithoutKey: true}}, nil, o.Scratch)
 	if err != nil {
 		t.Fatal(err)
@@ -51,15 +53,15 @@ func TestBaseIsKeptUntilItsBackupIsDamaged(t *testing.T) {
 }
 
 // backedUp returns the options of a pod, whose store has the backup "one" of oneFile.
-func backedUp(t *testing.T) (Options, backup.Store, *backup.Created) {
+func backedUp(t *testing.T) (Options, backupstore.Store, *backup.Created) {
 	t.Helper()
-	st, err := backup.OpenDir(t.TempDir())
+	st, err := backupstore.OpenDir(t.TempDir())
 	if err != nil {
 		t.Fatal(err)
 	}
 	o := Options{
 		Operator: loadOperator(t, member.Options{Dir: t.TempDir()}), Key: keyByName, Scratch: t.TempDir(), Log: slog.New(slog.DiscardHandler),
-		Store: &rig{}, Stores: backup.Policy{Named: map[string]backup.Store{"default": st}},
+		Store: &rig{}, Stores: backupstore.Policy{Named: map[string]backupstore.Store{"default": st}},
 	}
 	made, err := backup.Create(t.Context(), st, "one", oneFile, backup.About{Network: testID.ResourceID(), Verification: backup.Options{WithoutKey: true}}, nil, o.Scratch)
 	if err != nil {
@@ -71,7 +73,7 @@ func backedUp(t *testing.T) (Options, backup.Store, *backup.Created) {
 	return o, st, made
 }
 
-var oneFile = backup.Dirs{Ledgers: []string{"../../../store/check/testdata/cose-only"}}
+var oneFile = nodefiles.Dirs{Ledgers: []string{"../../../store/check/testdata/cose-only"}}
 
 func TestNewPodTakesOnlyItsOwnBaseFromTheStore(t *testing.T) {
 	o, st, made := backedUp(t)
@@ -81,11 +83,11 @@ func TestNewPodTakesOnlyItsOwnBaseFromTheStore(t *testing.T) {
 		t.Fatalf("got %+v, want the base", base)
 	}
 	stored, err := os.ReadFile(filepath.Join(strings.TrimPrefix(st.String(), "file://"), backup.BaseKey(testID.ResourceID())))
-	elsewhere, openErr := backup.OpenDir(t.TempDir())
+	elsewhere, openErr := backupstore.OpenDir(t.TempDir())
 	if err := errors.Join(err, openErr); err != nil {
 		t.Fatal(err)
 	}
-	refused := func(what string, id model.NetworkID, st backup.Store, stored []byte) {
+	refused := func(what string, id model.NetworkID, st backupstore.Store, stored []byte) {
 		if err := putBase(ctx, id, st, stored); err != nil || r.loadBase(ctx, id, st) != nil {
 			t.Errorf("%s: got %v, or a base", what, err)
 		}

@@ -12,6 +12,7 @@ import (
 
 	"synod/internal/base/backoff"
 	"synod/internal/managed/backup"
+	"synod/internal/managed/backup/backupstore"
 	"synod/internal/managed/model"
 )
 
@@ -32,7 +33,7 @@ type chain struct {
 
 // continuousChain returns the name of the continuous backup to extend. It compares it with the ledger only when the
 // nodes have changed, as they do in each resume.
-func (r *Runner) continuousChain(ctx context.Context, n model.Network, st backup.Store) (string, error) {
+func (r *Runner) continuousChain(ctx context.Context, n model.Network, st backupstore.Store) (string, error) {
 	first, err := continuousName(n)
 	if err != nil {
 		return "", err
@@ -78,8 +79,8 @@ func (r *Runner) continuousChain(ctx context.Context, n model.Network, st backup
 	case e.Damage != "":
 		r.o.Log.WarnContext(ctx, "the continuous backup is damaged; beginning a new one", "network", n.ID.Name, "kept", name, "backup", next)
 		name = next
-	case e.Manifest == nil && errors.Is(err, backup.ErrNotFound): // Append begins it
-	case errors.Is(err, backup.ErrArchived):
+	case e.Manifest == nil && errors.Is(err, backupstore.ErrNotFound): // Append begins it
+	case errors.Is(err, backupstore.ErrArchived):
 		r.o.Log.WarnContext(ctx, "the continuous backup is archived; beginning a new one", "network", n.ID.Name, "kept", name, "backup", next)
 		name = next
 	case errors.Is(err, backup.ErrPruned):

@@ -13,6 +13,8 @@ import (
 	"synod"
 	"synod/internal/crypto/identity"
 	"synod/internal/managed/backup"
+	"synod/internal/managed/backup/backupstore"
+	"synod/internal/managed/backup/nodefiles"
 	"synod/internal/managed/model"
 	"synod/internal/managed/provision/driver"
 	"synod/internal/managed/provision/member"
@@ -26,16 +28,18 @@ type stopped struct {
 
 func (*stopped) Nodes(context.Context, string) ([]driver.Node, error) { return nil, nil }
 
-func (d *stopped) Files(string, []int) backup.Dirs { return backup.Dirs{Ledgers: []string{d.dir}} }
+func (d *stopped) Files(string, []int) nodefiles.Dirs {
+	return nodefiles.Dirs{Ledgers: []string{d.dir}}
+}
 
 func TestCutLedgerBeginsANewContinuousBackup(t *testing.T) {
-	st, err := backup.OpenDir(t.TempDir())
+	st, err := backupstore.OpenDir(t.TempDir())
 	if err != nil {
 		t.Fatal(err)
 	}
 	d, n := &stopped{}, model.Network{ID: testID}
 	n.Status.ServiceCertificate = identity.CertPEM(loadOperator(t, member.Options{Dir: t.TempDir()}).TLS().Certificate[0])
-	o := Options{Driver: d, Key: keyByName, Now: time.Now, Log: slog.New(slog.DiscardHandler), Stores: backup.Policy{Named: map[string]backup.Store{"default": st}}}
+	o := Options{Driver: d, Key: keyByName, Now: time.Now, Log: slog.New(slog.DiscardHandler), Stores: backupstore.Policy{Named: map[string]backupstore.Store{"default": st}}}
 	r := New(o)
 	resume := func(want error, files ...string) {
 		t.Helper()

@@ -10,6 +10,8 @@ import (
 	"synod/internal/base/backoff"
 	"synod/internal/base/progress"
 	"synod/internal/managed/backup"
+	"synod/internal/managed/backup/backupstore"
+	"synod/internal/managed/backup/nodefiles"
 	"synod/internal/managed/model"
 	"synod/internal/managed/provision/member"
 	"synod/internal/store/tables"
@@ -134,7 +136,7 @@ func (r *Runner) pieceDue(n model.Network) bool {
 }
 
 // extendContinuous copies the new files, and records whether the backup now reaches a commit.
-func (r *Runner) extendContinuous(ctx context.Context, n model.Network, st backup.Store, name string, commit commitPoint) (*backup.Manifest, error) {
+func (r *Runner) extendContinuous(ctx context.Context, n model.Network, st backupstore.Store, name string, commit commitPoint) (*backup.Manifest, error) {
 	src, err := r.Files(ctx, n)
 	if err != nil {
 		return nil, err
@@ -152,7 +154,7 @@ func (r *Runner) extendContinuous(ctx context.Context, n model.Network, st backu
 	r.setRetention(ctx, n, &about, retentionOf(n))
 	about.Number = r.numbering(ctx, st, n.ID, name)
 	m, err := backup.Append(ctx, st, name, src, about)
-	if errors.Is(err, backup.ErrChanged) && about.Horizon > 0 { // the status tells if the backup falls behind
+	if errors.Is(err, nodefiles.ErrChanged) && about.Horizon > 0 { // the status tells if the backup falls behind
 		return nil, backup.ErrNothing
 	}
 	if err != nil {
@@ -227,7 +229,7 @@ type retained struct {
 }
 
 // pruneAndLock removes the old pieces and snapshots of a continuous backup that has changed, and extends the retention of its files.
-func (r *Runner) pruneAndLock(ctx context.Context, id model.NetworkID, st backup.Store, m *backup.Manifest) (err error) {
+func (r *Runner) pruneAndLock(ctx context.Context, id model.NetworkID, st backupstore.Store, m *backup.Manifest) (err error) {
 	was := r.backupState(id).continuous.retained
 	if was.store != st.String() || was.name != m.Name || !was.created.Equal(m.CreatedAt) {
 		was = retained{store: st.String(), name: m.Name, created: m.CreatedAt, aging: m}

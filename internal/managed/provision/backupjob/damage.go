@@ -9,11 +9,12 @@ import (
 	"time"
 
 	"synod/internal/managed/backup"
+	"synod/internal/managed/backup/backupstore"
 	"synod/internal/managed/model"
 )
 
 // recordCheck records what a restore or a test has found out about a backup, which may be another network's.
-func (r *Runner) recordCheck(ctx context.Context, id model.NetworkID, st backup.Store, name string, result error, cleared ...backup.Finding) {
+func (r *Runner) recordCheck(ctx context.Context, id model.NetworkID, st backupstore.Store, name string, result error, cleared ...backup.Finding) {
 	if err := backup.RecordCheck(ctx, st, name, result, cleared...); err != nil {
 		r.o.Log.WarnContext(ctx, "failed to record the check of a backup", "network", id.Name, "backup", name, "err", err.Error())
 	}
@@ -25,7 +26,7 @@ func (r *Runner) recordCheck(ctx context.Context, id model.NetworkID, st backup.
 
 // recordFailedRecovery records that a node could not recover from a backup that verifies. A snapshot may have
 // its digest, and still be unusable.
-func (r *Runner) recordFailedRecovery(ctx context.Context, n model.Network, st backup.Store, m *backup.Manifest, cause error) {
+func (r *Runner) recordFailedRecovery(ctx context.Context, n model.Network, st backupstore.Store, m *backup.Manifest, cause error) {
 	r.dropBase(ctx, n.ID, st)
 	var err error
 	if errors.Is(cause, errRecovery) && owns(n, backup.Entry{Manifest: m}) {
@@ -70,7 +71,7 @@ func recordOfEntry(e backup.Entry, address string) model.BackupRecord {
 }
 
 // recordsIn returns the backups of a store, the damaged ones too. It skips and logs those that cannot be read.
-func (r *Runner) recordsIn(ctx context.Context, st backup.Store, address string) ([]model.BackupRecord, error) {
+func (r *Runner) recordsIn(ctx context.Context, st backupstore.Store, address string) ([]model.BackupRecord, error) {
 	entries, unread, err := backup.List(ctx, st)
 	if err != nil {
 		return nil, err

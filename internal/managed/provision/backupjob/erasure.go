@@ -13,6 +13,7 @@ import (
 	"synod"
 	"synod/internal/base/progress"
 	"synod/internal/managed/backup"
+	"synod/internal/managed/backup/backupstore"
 	"synod/internal/managed/model"
 	"synod/internal/node/nodewire/erasure"
 )
@@ -126,7 +127,7 @@ func (r *Runner) search(ctx context.Context, n model.Network, s *search) error {
 
 // searched is a network's part of a store.
 type searched struct {
-	backup.Store
+	backupstore.Store
 	address string // without secrets
 }
 

@@ -14,6 +14,8 @@ import (
 
 	"synod/internal/lab/testkit"
 	"synod/internal/managed/backup"
+	"synod/internal/managed/backup/backupstore"
+	"synod/internal/managed/backup/nodefiles"
 	"synod/internal/managed/model"
 	"synod/internal/node/nodewire/erasure"
 	"synod/internal/store/ledger/ledgertest"
@@ -91,13 +93,13 @@ type pruningDisk struct {
 	snapshots string
 }
 
-func (d *pruningDisk) Files(string, []int) backup.Dirs {
-	return backup.Dirs{Ledgers: []string{d.dir}, Snapshots: []string{d.snapshots}}
+func (d *pruningDisk) Files(string, []int) nodefiles.Dirs {
+	return nodefiles.Dirs{Ledgers: []string{d.dir}, Snapshots: []string{d.snapshots}}
 }
 
 // interruptedStore calls beforePut once, before it stores a pruned file.
 type interruptedStore struct {
-	backup.Store
+	backupstore.Store
 	beforePut func()
 }
 
@@ -116,7 +118,7 @@ func TestBackupOutlastsANodeThatPrunesMeanwhile(t *testing.T) {
 	disk := &pruningDisk{stopped{dir: t.TempDir()}, t.TempDir()}
 	g.must(os.CopyFS(disk.dir, os.DirFS(testdata+"ledger")))
 	g.r.o.Driver = disk
-	g.n.Status.ServiceCertificate = backup.OpenService(t.Context(), disk.dir)
+	g.n.Status.ServiceCertificate = nodefiles.OpenService(t.Context(), disk.dir)
 	g.run(g.operation())
 
 	g.must(os.WriteFile(filepath.Join(disk.snapshots, snapshot), testkit.Must(os.ReadFile(testdata+"snapshots/"+snapshot)), 0o600))
@@ -201,7 +203,7 @@ func TestBackupOfADiscardedHistoryIsNotErased(t *testing.T) {
 	disk := &pruningDisk{stopped{dir: t.TempDir()}, t.TempDir()}
 	g.must(os.WriteFile(filepath.Join(disk.snapshots, snapshot), testkit.Must(os.ReadFile(testdata+"snapshots/"+snapshot)), 0o600))
 	g.must(os.CopyFS(disk.dir, os.DirFS(testdata+"ledger")))
-	g.n.Status.ServiceCertificate = backup.OpenService(t.Context(), disk.dir)
+	g.n.Status.ServiceCertificate = nodefiles.OpenService(t.Context(), disk.dir)
 	g.must(ledgertest.Prune(disk.dir, 100))
 	about := g.r.describeBackup(g.n)
 	about.Erased.SeqNo = 100
@@ -237,7 +239,7 @@ func TestStoreThatMayHideObjectsConcernsOnlyItsUsers(t *testing.T) {
 		}))
 		t.Cleanup(bucket.Close)
 		g := newRig(t, model.BackupPolicy{Target: tt.target})
-		g.r.o.Stores.Named["bucket"] = testkit.Must(backup.Policy{S3: true}.Open("s3://K:S@bucket?region=r&endpoint=" + bucket.URL))
+		g.r.o.Stores.Named["bucket"] = testkit.Must(backupstore.Policy{S3: true}.Open("s3://K:S@bucket?region=r&endpoint=" + bucket.URL))
 		g.n.Status.Retention = &model.Retention{Horizon: 5, Erased: 5}
 		if got := g.erasedNow(); got != tt.want {
 			t.Errorf("%+v: got %+v", tt, g.n.Status.Conditions)

@@ -9,6 +9,7 @@ import (
 
 	"synod/internal/base/progress"
 	"synod/internal/managed/backup"
+	"synod/internal/managed/backup/backupstore"
 	"synod/internal/managed/model"
 )
 
@@ -66,7 +67,7 @@ func (r *Runner) expireIn(ctx context.Context, address string, deleted []model.D
 			continue
 		}
 		m, err := backup.Read(ctx, st, name)
-		if errors.Is(err, backup.ErrNotFound) || errors.Is(err, backup.ErrDamaged) {
+		if errors.Is(err, backupstore.ErrNotFound) || errors.Is(err, backup.ErrDamaged) {
 			continue
 		}
 		isOwner := func(n model.Deleted) bool { return strings.EqualFold(n.ID.ResourceID(), m.Network) }

@@ -6,17 +6,17 @@ import (
 	"testing"
 	"time"
 
-	"synod/internal/managed/backup"
+	"synod/internal/managed/backup/backupstore"
 )
 
 // expiring is a store with a lifecycle rule.
 type expiring struct {
-	backup.Store
-	backup.Locker
+	backupstore.Store
+	backupstore.Locker
 }
 
-func (expiring) Retention(context.Context, string) (backup.Retention, error) {
-	return backup.Retention{Expires: time.Date(2027, 2, 1, 0, 0, 0, 0, time.UTC)}, nil
+func (expiring) Retention(context.Context, string) (backupstore.Retention, error) {
+	return backupstore.Retention{Expires: time.Date(2027, 2, 1, 0, 0, 0, 0, time.UTC)}, nil
 }
 
 func TestNoBackupSharesFilesThatExpire(t *testing.T) {

@@ -6,7 +6,7 @@ import (
 	"errors"
 	"slices"
 
-	"synod/internal/managed/backup"
+	"synod/internal/managed/backup/nodefiles"
 	"synod/internal/managed/model"
 	"synod/internal/managed/provision/driver"
 )
@@ -17,7 +17,7 @@ var errByHand = errors.New("cannot connect to the nodes: they do not wait until 
 
 // Files returns the source of a network's ledger files and snapshots: its running nodes. If no node
 // runs, or if the operator's key cannot be used for connections, the files have to be on this machine.
-func (r *Runner) Files(ctx context.Context, n model.Network) (backup.Source, error) {
+func (r *Runner) Files(ctx context.Context, n model.Network) (nodefiles.Source, error) {
 	name := r.o.Key(n.ID)
 	nodes, err := r.o.Driver.Nodes(ctx, name)
 	if err != nil {
@@ -43,11 +43,11 @@ func (r *Runner) Files(ctx context.Context, n model.Network) (backup.Source, err
 
 // LedgerNow returns the same as Files. If the nodes are on this machine, the source also has the
 // ledger file that the primary is still writing. Otherwise, it has the committed entries of this file.
-func (r *Runner) LedgerNow(ctx context.Context, n model.Network) (backup.Source, error) {
+func (r *Runner) LedgerNow(ctx context.Context, n model.Network) (nodefiles.Source, error) {
 	src, err := r.Files(ctx, n)
 	drv, local := r.o.Driver.(driver.Local)
 	_, enclosed := drv.(driver.Enclosed)
-	if nodes, ok := src.(*backup.Nodes); ok && err == nil {
+	if nodes, ok := src.(*nodefiles.Nodes); ok && err == nil {
 		if !local || enclosed {
 			return nodes.WithPrefix(), nil
 		}
@@ -62,7 +62,7 @@ func (r *Runner) LedgerNow(ctx context.Context, n model.Network) (backup.Source,
 	}
 	dirs := drv.Files(r.o.Key(n.ID), []int{n.Status.Nodes[i].Ordinal})
 	dirs.Unfinished = true
-	return backup.Join(src, dirs), nil
+	return nodefiles.Join(src, dirs), nil
 }
 
 // AskNode reads a path of the network's node at an address, with the operator's certificate.
@@ -96,7 +96,7 @@ func withFiles(n model.Network, nodes []driver.Node) (ordinals []int) {
 
 // nodeFiles returns the source that reads from the running nodes of a network. It is kept, so that
 // its connections are used again: each new one needs a signature of the operator.
-func (r *Runner) nodeFiles(n model.Network) (*backup.Nodes, error) {
+func (r *Runner) nodeFiles(n model.Network) (*nodefiles.Nodes, error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	known, pruned := r.files[n.ID.Key()], n.Status.Retention.OrZero().Pruned
@@ -107,7 +107,7 @@ func (r *Runner) nodeFiles(n model.Network) (*backup.Nodes, error) {
 		}
 		return known.nodes, nil
 	}
-	nodes, err := backup.NewNodes(backup.NodesOptions{
+	nodes, err := nodefiles.NewNodes(nodefiles.NodesOptions{
 		Service: n.Status.ServiceCertificate, Member: *r.o.Operator.TLS(), Scratch: r.o.Scratch,
 		Addresses: func(ctx context.Context) ([]string, error) { return r.addresses(ctx, n.ID) },
 	})
@@ -124,7 +124,7 @@ func (r *Runner) nodeFiles(n model.Network) (*backup.Nodes, error) {
 // connected is a source for the running nodes of one service.
 type connected struct {
 	service string // its certificate, PEM
-	nodes   *backup.Nodes
+	nodes   *nodefiles.Nodes
 	pruned  uint64 // as in the status, when the source has last forgotten its list
 }
 

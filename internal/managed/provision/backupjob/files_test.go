@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"synod/internal/crypto/identity"
-	"synod/internal/managed/backup"
+	"synod/internal/managed/backup/nodefiles"
 	"synod/internal/managed/model"
 	"synod/internal/managed/provision/driver"
 	"synod/internal/managed/provision/member"
@@ -73,7 +73,7 @@ func TestFilesComeFromRunningNodesOrLocalDisks(t *testing.T) {
 			switch src.(type) {
 			case nil:
 				got = err.Error()
-			case *backup.Nodes:
+			case *nodefiles.Nodes:
 				got = "nodes"
 				if files, err := src.Ledger(t.Context(), 1); err != nil || len(files) != 1 || files[0].Name != "ledger_1-9.committed" {
 					t.Errorf("got %+v, %v, want ledger_1-9.committed", files, err)
@@ -153,4 +153,4 @@ type fakeDriver struct {
 }
 
 func (d *fakeDriver) Nodes(context.Context, string) ([]driver.Node, error) { return d.nodes, nil }
-func (d *fakeDriver) Files(string, []int) backup.Dirs                      { return backup.Dirs{} }
+func (d *fakeDriver) Files(string, []int) nodefiles.Dirs                   { return nodefiles.Dirs{} }

@@ -11,6 +11,8 @@ import (
 	"synod/internal/base/progress"
 	"synod/internal/base/words"
 	"synod/internal/managed/backup"
+	"synod/internal/managed/backup/backupstore"
+	"synod/internal/managed/backup/nodefiles"
 	"synod/internal/managed/model"
 	"synod/internal/managed/provision/driver"
 )
@@ -36,14 +38,14 @@ func (r *Runner) BeginFinal(ctx context.Context, n model.Network, op model.Opera
 	name := finalName(n, op)
 	_, enclosed := r.o.Driver.(driver.Enclosed)
 	if enclosed { // the disks of running nodes cannot be read, so this only shows that the store takes files
-		_, err = r.create(ctx, n, st, name, r.describeBackup(n), nil, backup.Dirs{})
+		_, err = r.create(ctx, n, st, name, r.describeBackup(n), nil, nodefiles.Dirs{})
 	} else {
 		_, err = r.copyDisks(ctx, n, st, name, false)
 	}
 	switch {
-	case errors.Is(err, backup.ErrEmptyDisks):
+	case errors.Is(err, nodefiles.ErrEmptyDisks):
 		return nil
-	case errors.Is(err, backup.ErrNothing), errors.Is(err, backup.ErrChanged): // the stopped nodes will have more
+	case errors.Is(err, backup.ErrNothing), errors.Is(err, nodefiles.ErrChanged): // the stopped nodes will have more
 		return backup.DropPartial(ctx, st, name)
 	}
 	return cmp.Or(context.Cause(ctx), err)
@@ -66,7 +68,7 @@ func (r *Runner) EndFinal(ctx context.Context, n model.Network, op model.Operati
 	ctx, cancel := progress.Watch(ctx, StalledAfter)
 	defer cancel()
 	m, err := r.copyDisks(ctx, n, st, finalName(n, op), true)
-	if errors.Is(err, backup.ErrEmptyDisks) {
+	if errors.Is(err, nodefiles.ErrEmptyDisks) {
 		result.Message = "no final backup was made, because no disk has a ledger"
 		return result, nil
 	}
@@ -93,13 +95,13 @@ func (r *Runner) DropFinal(ctx context.Context, n model.Network, op model.Operat
 	if err == nil {
 		err = backup.Delete(ctx, st, finalName(n, op))
 	}
-	if err != nil && !errors.Is(err, backup.ErrNotFound) {
+	if err != nil && !errors.Is(err, backupstore.ErrNotFound) {
 		r.o.Log.WarnContext(ctx, "failed to remove the final backup of a network that stays", "network", n.ID.Name, "err", err.Error())
 	}
 }
 
 // copyDisks makes or extends a backup from the disks. If the nodes have stopped, it gets all entries up to their last signature.
-func (r *Runner) copyDisks(ctx context.Context, n model.Network, st backup.Store, name string, stopped bool) (m *backup.Manifest, err error) {
+func (r *Runner) copyDisks(ctx context.Context, n model.Network, st backupstore.Store, name string, stopped bool) (m *backup.Manifest, err error) {
 	disks, err := r.readDisks(ctx, n)
 	if err != nil {
 		return nil, err
@@ -132,7 +134,7 @@ func (r *Runner) copyDisks(ctx context.Context, n model.Network, st backup.Store
 	return made.Manifest, err
 }
 
-func (r *Runner) readDisks(ctx context.Context, n model.Network) (*backup.Disks, error) {
+func (r *Runner) readDisks(ctx context.Context, n model.Network) (*nodefiles.Disks, error) {
 	drv, local := r.o.Driver.(driver.Local)
 	if !local {
 		return nil, errors.New("the nodes' disks are on other machines")
@@ -145,14 +147,14 @@ func (r *Runner) readDisks(ctx context.Context, n model.Network) (*backup.Disks,
 	for i, node := range nodes {
 		ordinals[i] = node.Ordinal
 	}
-	return backup.ReadDisks(ctx, drv.Files(r.o.Key(n.ID), ordinals))
+	return nodefiles.ReadDisks(ctx, drv.Files(r.o.Key(n.ID), ordinals))
 }
 
 // describeDisks is describeBackup without a node to ask.
-func (r *Runner) describeDisks(ctx context.Context, n model.Network, disks *backup.Disks) (backup.About, error) {
+func (r *Runner) describeDisks(ctx context.Context, n model.Network, disks *nodefiles.Disks) (backup.About, error) {
 	about := r.describeBackup(n)
 	if !isOpen(n) || n.Status.HasFoundDisks() { // the status does not name the service that has signed
-		about.Service = cmp.Or(backup.OpenService(ctx, disks.Furthest), about.Service)
+		about.Service = cmp.Or(nodefiles.OpenService(ctx, disks.Furthest), about.Service)
 		about.Verification = trusting(append(keysOf(n), model.ServiceKey(about.Service)))
 	}
 	if about.Service == "" { // no service was ever open on these disks
@@ -163,7 +165,7 @@ func (r *Runner) describeDisks(ctx context.Context, n model.Network, disks *back
 	about.Erased = backup.Erased{SeqNo: voted.Erased, Time: voted.ErasedTime}
 	// There will be no later snapshot. One from before the last recovery is better than no backup.
 	origin := synod.SeqNo(n.Status.Retention.OrZero().Origin)
-	hasNewer, err := backup.SnapshotReaches(ctx, disks, origin)
+	hasNewer, err := nodefiles.SnapshotReaches(ctx, disks, origin)
 	if hasNewer {
 		about.Origin = origin
 	}

@@ -13,7 +13,7 @@ import (
 
 	"synod"
 	"synod/internal/base/sha256hex"
-	"synod/internal/managed/backup"
+	"synod/internal/managed/backup/backupstore"
 	"synod/internal/managed/model"
 	"synod/internal/store/wholefile"
 )
@@ -37,12 +37,12 @@ type madeFile struct {
 	Backups []model.BackupRecord `json:"backups"`
 }
 
-func (r *Runner) madePath(id model.NetworkID, st backup.Store) string {
+func (r *Runner) madePath(id model.NetworkID, st backupstore.Store) string {
 	return filepath.Join(r.baseDir(id), madePrefix+sha256hex.Sum([]byte(st.String()))+".json")
 }
 
 // loadMade only logs a damaged file, which must not prevent a restore. A verdict then says that there is no record.
-func (r *Runner) loadMade(ctx context.Context, id model.NetworkID, st backup.Store) []model.BackupRecord {
+func (r *Runner) loadMade(ctx context.Context, id model.NetworkID, st backupstore.Store) []model.BackupRecord {
 	var f madeFile
 	text, err := os.ReadFile(r.madePath(id, st))
 	if errors.Is(err, fs.ErrNotExist) {
@@ -62,7 +62,7 @@ func (r *Runner) loadMade(ctx context.Context, id model.NetworkID, st backup.Sto
 }
 
 // saveMade adds a backup that the server has just made and verified.
-func (r *Runner) saveMade(ctx context.Context, id model.NetworkID, st backup.Store, b model.BackupRecord) error {
+func (r *Runner) saveMade(ctx context.Context, id model.NetworkID, st backupstore.Store, b model.BackupRecord) error {
 	made := r.loadMade(ctx, id, st)
 	made = made[max(0, len(made)-madeMax+1):]
 	made = append(made, model.BackupRecord{Share: b.Share, At: b.At, View: b.View, Seqno: b.Seqno, VerifiedAt: b.VerifiedAt}) // its target may have a token
@@ -79,7 +79,7 @@ func (r *Runner) saveMade(ctx context.Context, id model.NetworkID, st backup.Sto
 
 // madeBy returns the backups that the server remembers to have made and verified for a network, by name. st is the
 // network's part of the store at an address.
-func (r *Runner) madeBy(ctx context.Context, n model.Network, st backup.Store, address string) (map[string]model.BackupRecord, error) {
+func (r *Runner) madeBy(ctx context.Context, n model.Network, st backupstore.Store, address string) (map[string]model.BackupRecord, error) {
 	recent, err := r.recentlyMade(ctx, n)
 	if err != nil {
 		return nil, err
@@ -128,7 +128,7 @@ func cutSince(made model.BackupRecord, last uint64) error {
 }
 
 // compareWithMade adds to the backups of a store what the server has recorded of them.
-func (r *Runner) compareWithMade(ctx context.Context, st backup.Store, address string, records []model.BackupRecord) error {
+func (r *Runner) compareWithMade(ctx context.Context, st backupstore.Store, address string, records []model.BackupRecord) error {
 	networks, err := r.o.Store.Networks(ctx, model.Filter{})
 	if err != nil {
 		return err

@@ -11,6 +11,7 @@ import (
 
 	"synod/internal/lab/testkit"
 	"synod/internal/managed/backup"
+	"synod/internal/managed/backup/nodefiles"
 	"synod/internal/managed/model"
 	"synod/internal/store/ledger"
 )
@@ -18,14 +19,14 @@ import (
 // cutBackup makes a backup, forgets its operation, and replaces it with a valid one that lacks the last ledger file.
 func cutBackup(t *testing.T) (g *rig, name string) {
 	g = newRig(t, model.BackupPolicy{Every: time.Hour})
-	g.n.Status.ServiceCertificate = backup.OpenService(t.Context(), foreignLedger)
+	g.n.Status.ServiceCertificate = nodefiles.OpenService(t.Context(), foreignLedger)
 	dir := t.TempDir()
 	g.must(os.CopyFS(dir, os.DirFS(foreignLedger)))
 	g.now = g.now.Add(time.Minute)
 	name = nameAt(g.n, g.now)
 	write := func() *backup.Manifest {
 		g.must(os.RemoveAll(filepath.Join(g.dir, name)))
-		return testkit.Must(backup.Append(t.Context(), g.st, name, backup.Dirs{Ledgers: []string{dir}}, g.r.describeBackup(g.n)))
+		return testkit.Must(backup.Append(t.Context(), g.st, name, nodefiles.Dirs{Ledgers: []string{dir}}, g.r.describeBackup(g.n)))
 	}
 	made := recordOf(write(), "")
 	unrecorded := testkit.Must(g.r.VerifyBackup(t.Context(), made, nil))

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"synod/internal/managed/backup"
+	"synod/internal/managed/backup/backupstore"
 	"synod/internal/managed/model"
 )
 
@@ -43,7 +44,7 @@ func recordedName(n model.Network, op model.Operation) string {
 }
 
 // chooseName returns the name for the backup of an operation. The caller records it as nameStep.
-func (r *Runner) chooseName(ctx context.Context, st backup.Store, n model.Network, op model.Operation) (string, error) {
+func (r *Runner) chooseName(ctx context.Context, st backupstore.Store, n model.Network, op model.Operation) (string, error) {
 	recorded := recordedName(n, op)
 	if recorded != "" {
 		return recorded, nil

@@ -10,6 +10,7 @@ import (
 
 	"synod/internal/base/progress"
 	"synod/internal/managed/backup"
+	"synod/internal/managed/backup/backupstore"
 	"synod/internal/managed/model"
 )
 
@@ -18,7 +19,7 @@ import (
 
 // numbersOf returns the numbers of those of a network's backups whose manifests can be read. The result is read-only.
 // unsent counts the manifests that the store may still send later.
-func (r *Runner) numbersOf(ctx context.Context, st backup.Store, id model.NetworkID, names []string) (numbers map[string]uint32, unsent uint32) {
+func (r *Runner) numbersOf(ctx context.Context, st backupstore.Store, id model.NetworkID, names []string) (numbers map[string]uint32, unsent uint32) {
 	r.mu.Lock()
 	known := r.numbers[scopeOf(st, id)]
 	r.mu.Unlock()
@@ -28,7 +29,7 @@ func (r *Runner) numbersOf(ctx context.Context, st backup.Store, id model.Networ
 		if !ok || parseName(name).key != "" { // a continuous backup gets a new number when it grows
 			m, err := backup.Read(ctx, st, name)
 			if err != nil {
-				if !errors.Is(err, backup.ErrNotFound) && !errors.Is(err, backup.ErrDamaged) {
+				if !errors.Is(err, backupstore.ErrNotFound) && !errors.Is(err, backup.ErrDamaged) {
 					unsent++
 				}
 				continue // one bad backup must not stop the next ones
@@ -45,7 +46,7 @@ func (r *Runner) numbersOf(ctx context.Context, st backup.Store, id model.Networ
 }
 
 // numbering returns backup.About.Number for a backup of a network.
-func (r *Runner) numbering(ctx context.Context, st backup.Store, id model.NetworkID, name string) func() (uint32, error) {
+func (r *Runner) numbering(ctx context.Context, st backupstore.Store, id model.NetworkID, name string) func() (uint32, error) {
 	return func() (next uint32, err error) {
 		names, err := namesOf(ctx, st, id)
 		if err != nil {
@@ -66,7 +67,7 @@ func (r *Runner) numbering(ctx context.Context, st backup.Store, id model.Networ
 }
 
 // wholeNewestFirst returns the backups among names that are not continuous. names are those of namesOf.
-func (r *Runner) wholeNewestFirst(ctx context.Context, st backup.Store, id model.NetworkID, names []string) []string {
+func (r *Runner) wholeNewestFirst(ctx context.Context, st backupstore.Store, id model.NetworkID, names []string) []string {
 	whole := slices.DeleteFunc(slices.Clone(names), func(name string) bool { return parseName(name).key != "" })
 	known, _ := r.numbersOf(ctx, st, id, whole)
 	numbers := maps.Clone(known)
@@ -83,6 +84,6 @@ func (r *Runner) wholeNewestFirst(ctx context.Context, st backup.Store, id model
 	return whole
 }
 
-func scopeOf(st backup.Store, id model.NetworkID) nameScope {
+func scopeOf(st backupstore.Store, id model.NetworkID) nameScope {
 	return nameScope{st.String(), strings.ToLower(id.Name)}
 }

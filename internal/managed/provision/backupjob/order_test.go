@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"synod/internal/managed/backup"
+	"synod/internal/managed/backup/backupstore"
 	"synod/internal/managed/model"
 )
 
@@ -68,7 +69,7 @@ func TestEndedContinuousBackupExpiresInTheTrueOrder(t *testing.T) {
 
 // flakyManifests fails to read manifests, except that of one backup.
 type flakyManifests struct {
-	backup.Store
+	backupstore.Store
 	except string
 }
 

@@ -11,6 +11,7 @@ import (
 
 	"synod/internal/crypto/identity"
 	"synod/internal/managed/backup"
+	"synod/internal/managed/backup/backupstore"
 	"synod/internal/managed/model"
 	"synod/internal/store/tables"
 )
@@ -45,7 +46,7 @@ func parseName(name string) backupName {
 }
 
 // namesOf returns the names in a store that may be backups of a network, in descending order.
-func namesOf(ctx context.Context, st backup.Store, id model.NetworkID) ([]string, error) {
+func namesOf(ctx context.Context, st backupstore.Store, id model.NetworkID) ([]string, error) {
 	names, err := st.Dirs(ctx)
 	names = slices.DeleteFunc(names, func(name string) bool { return !strings.EqualFold(parseName(name).network, id.Name) })
 	slices.Reverse(names)
@@ -85,9 +86,9 @@ func mayExtend(n model.Network, m *backup.Manifest) bool {
 }
 
 // lookOwn returns the entry of a backup. ok is false unless this release can read it, and it is the network's own.
-func lookOwn(ctx context.Context, st backup.Store, n model.Network, name string) (e backup.Entry, ok bool, err error) {
+func lookOwn(ctx context.Context, st backupstore.Store, n model.Network, name string) (e backup.Entry, ok bool, err error) {
 	e, err = backup.Look(ctx, st, name)
-	if errors.Is(err, backup.ErrNotFound) || errors.Is(err, backup.ErrLaterFormat) || errors.Is(err, backup.ErrArchived) {
+	if errors.Is(err, backupstore.ErrNotFound) || errors.Is(err, backup.ErrLaterFormat) || errors.Is(err, backupstore.ErrArchived) {
 		return e, false, nil
 	}
 	return e, err == nil && owns(n, e), err

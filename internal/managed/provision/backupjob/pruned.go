@@ -9,6 +9,7 @@ import (
 	"synod"
 	"synod/internal/base/progress"
 	"synod/internal/managed/backup"
+	"synod/internal/managed/backup/nodefiles"
 	"synod/internal/managed/model"
 	"synod/internal/node/nodewire"
 )
@@ -167,7 +168,7 @@ func (r *Runner) copyRenewal(ctx context.Context, n model.Network) error {
 		about.Committed = synod.SeqNo(r.readCommit(ctx, n).seqno)
 		about.Number = r.numbering(ctx, st, n.ID, next.name)
 		_, err = backup.Append(ctx, st, next.name, src, about)
-		if !errors.Is(err, backup.ErrChanged) || try == changedTries {
+		if !errors.Is(err, nodefiles.ErrChanged) || try == changedTries {
 			return err
 		}
 	}

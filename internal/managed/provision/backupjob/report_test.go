@@ -17,6 +17,8 @@ import (
 	"synod/internal/crypto/identity"
 	"synod/internal/managed/alerts"
 	"synod/internal/managed/backup"
+	"synod/internal/managed/backup/backupstore"
+	"synod/internal/managed/backup/nodefiles"
 	"synod/internal/managed/model"
 	"synod/internal/managed/notify"
 	"synod/internal/managed/telemetry"
@@ -44,7 +46,7 @@ func (g *rig) Operations(context.Context, model.NetworkID, int) ([]model.Operati
 
 // troubledStore fails or hangs as trouble does, and refuses to delete the backup locked.
 type troubledStore struct {
-	backup.Store
+	backupstore.Store
 	trouble func() error
 	locked  string
 }
@@ -66,14 +68,14 @@ func (s *troubledStore) Delete(ctx context.Context, key string) error {
 func newRig(t *testing.T, policy model.BackupPolicy) *rig {
 	t.Helper()
 	g := &rig{t: t, dir: t.TempDir(), now: time.Date(2026, 5, 8, 12, 0, 0, 0, time.UTC)}
-	st, err := backup.OpenDir(g.dir)
+	st, err := backupstore.OpenDir(g.dir)
 	g.must(err)
 	g.st = &troubledStore{Store: st}
 	g.n = model.Network{ID: testID, CreatedAt: g.now, Desired: model.Desired{Backup: policy}}
-	g.n.Status = model.Status{MadeAt: g.now, RunningState: model.RunningActive, ServiceStatus: "Open", ServiceCertificate: backup.OpenService(t.Context(), oneFile.Ledgers[0])}
+	g.n.Status = model.Status{MadeAt: g.now, RunningState: model.RunningActive, ServiceStatus: "Open", ServiceCertificate: nodefiles.OpenService(t.Context(), oneFile.Ledgers[0])}
 	g.r = New(Options{
 		Store: g, Driver: &stopped{dir: oneFile.Ledgers[0]}, Key: keyByName, Scratch: t.TempDir(), Log: slog.New(slog.DiscardHandler),
-		Now: func() time.Time { return g.now }, Stores: backup.Policy{Named: map[string]backup.Store{"default": g.st}},
+		Now: func() time.Time { return g.now }, Stores: backupstore.Policy{Named: map[string]backupstore.Store{"default": g.st}},
 	})
 	return g
 }
@@ -323,7 +325,7 @@ func TestMissingDefaultStoreIsAFaultOnlyIfBackupsArePromised(t *testing.T) {
 		"a continuous backup":              {model.BackupPolicy{Continuous: true}, "other", true},
 	} {
 		g := newRig(t, tc.policy)
-		g.r.o.Stores.Named = map[string]backup.Store{tc.store: g.st}
+		g.r.o.Stores.Named = map[string]backupstore.Store{tc.store: g.st}
 		g.r.recordBackup(g.n, recordOf(g.backUp(), "store:"+tc.store))
 		g.r.Report(&g.n)
 		got := g.r.surveyDue(g.n)

@@ -11,13 +11,14 @@ import (
 	"synod/internal/base/progress"
 	"synod/internal/crypto/identity"
 	"synod/internal/managed/backup"
+	"synod/internal/managed/backup/backupstore"
 	"synod/internal/managed/model"
 )
 
 // prune deletes the backups that a network's policy no longer keeps. The caller has just checked a restorable
 // backup, whose name is checked; it stays whatever the manifests say. If the store refuses to delete a
 // backup, for example because of Object Lock, prune continues with the others.
-func prune(ctx context.Context, st backup.Store, n model.Network, checked string) error {
+func prune(ctx context.Context, st backupstore.Store, n model.Network, checked string) error {
 	if n.Desired.Backup.Keep <= 0 {
 		return nil
 	}
@@ -47,7 +48,7 @@ func prune(ctx context.Context, st backup.Store, n model.Network, checked string
 	refused := 0
 	var refusal error
 	for _, name := range old {
-		if err := backup.Delete(ctx, st, name); err != nil && !errors.Is(err, backup.ErrNotFound) {
+		if err := backup.Delete(ctx, st, name); err != nil && !errors.Is(err, backupstore.ErrNotFound) {
 			refused++
 			refusal = cmp.Or(refusal, err)
 		}

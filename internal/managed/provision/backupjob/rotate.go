@@ -11,7 +11,7 @@ import (
 	"synod/client"
 	"synod/internal/base/backoff"
 	"synod/internal/base/ctxtime"
-	"synod/internal/managed/backup"
+	"synod/internal/managed/backup/nodefiles"
 	"synod/internal/managed/model"
 	"synod/internal/node/nodewire"
 	"synod/internal/store/tables"
@@ -88,7 +88,7 @@ func (r *Runner) rotate(ctx context.Context, n model.Network, snapshotWait time.
 	if err != nil {
 		return commitPoint{}, err
 	}
-	trigger := func(action string, wait time.Duration, reaches func(context.Context, backup.Source, synod.SeqNo) (bool, error)) (commitPoint, error) {
+	trigger := func(action string, wait time.Duration, reaches func(context.Context, nodefiles.Source, synod.SeqNo) (bool, error)) (commitPoint, error) {
 		acting, cancel := context.WithTimeout(ctx, rotateTimeout)
 		defer cancel()
 		at := r.o.Now()
@@ -101,14 +101,14 @@ func (r *Runner) rotate(ctx context.Context, n model.Network, snapshotWait time.
 	}
 	if snapshotWait > 0 {
 		// A large state takes longer. The ledger has all data, so a snapshot only shortens a restore.
-		_, err := trigger("trigger_snapshot", snapshotWait, backup.SnapshotReaches)
+		_, err := trigger("trigger_snapshot", snapshotWait, nodefiles.SnapshotReaches)
 		if errors.Is(err, errNotReady) && ctx.Err() == nil {
 			r.o.Log.InfoContext(ctx, "the snapshot is not ready; the backup continues without it", "network", n.ID.Name, "err", err.Error())
 		} else if err != nil {
 			return commitPoint{}, err
 		}
 	}
-	return trigger("trigger_ledger_chunk", rotateTimeout, backup.LedgerReaches)
+	return trigger("trigger_ledger_chunk", rotateTimeout, nodefiles.LedgerReaches)
 }
 
 var errNotReady = errors.New("the file is not ready")
@@ -178,7 +178,7 @@ func (r *Runner) flush(ctx context.Context, n model.Network) error {
 			return err
 		}
 		last := max(reached.seqno, r.readCommit(ctx, n).seqno)
-		if complete, err := backup.LedgerReaches(ctx, src, synod.SeqNo(last)); complete || err != nil {
+		if complete, err := nodefiles.LedgerReaches(ctx, src, synod.SeqNo(last)); complete || err != nil {
 			return err
 		}
 	}

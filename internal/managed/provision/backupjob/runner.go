@@ -6,7 +6,7 @@ import (
 	"sync"
 	"time"
 
-	"synod/internal/managed/backup"
+	"synod/internal/managed/backup/backupstore"
 	"synod/internal/managed/model"
 	"synod/internal/managed/provision/driver"
 	"synod/internal/managed/provision/member"
@@ -23,7 +23,7 @@ type Options struct {
 	Now      func() time.Time
 	Key      func(model.NetworkID) string
 	Hosts    []string
-	Stores   backup.Policy
+	Stores   backupstore.Policy
 	Scratch  string
 	Deleted  func(context.Context) ([]model.Deleted, error)
 }
@@ -65,9 +65,9 @@ func New(o Options) *Runner {
 }
 
 // isOnOwnDisk reports whether a store is in the same file system as the server's data, and so as the nodes' files.
-func (r *Runner) isOnOwnDisk(st backup.Store) bool {
-	device := backup.Device(st)
-	return device != 0 && !r.RemoteDisks() && device == backup.DeviceOf(r.o.Scratch)
+func (r *Runner) isOnOwnDisk(st backupstore.Store) bool {
+	device := backupstore.Device(st)
+	return device != 0 && !r.RemoteDisks() && device == backupstore.DeviceOf(r.o.Scratch)
 }
 
 // RemoteDisks reports whether the nodes' disks are on other machines, which fetch backups themselves.

@@ -11,6 +11,7 @@ import (
 	_ "modernc.org/sqlite" // the store's driver
 
 	"synod/internal/managed/backup"
+	"synod/internal/managed/backup/backupstore"
 	"synod/internal/managed/model"
 )
 
@@ -47,7 +48,7 @@ func TestContinuousBackupDoesNotDelayAScheduledOne(t *testing.T) {
 
 func TestReplacedSnapshotsStayForARestore(t *testing.T) {
 	t.Parallel()
-	st, err := backup.OpenDir(t.TempDir())
+	st, err := backupstore.OpenDir(t.TempDir())
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"synod/internal/managed/backup"
+	"synod/internal/managed/backup/backupstore"
 	"synod/internal/managed/model"
 	"synod/internal/managed/provision/driver"
 	"synod/internal/store/wholefile"
@@ -121,7 +122,7 @@ func (r *Runner) Fetch(ctx context.Context, id model.NetworkID, from model.Resto
 }
 
 // fetch copies and verifies a backup. It marks a damaged one.
-func (r *Runner) fetch(ctx context.Context, id model.NetworkID, st backup.Store, from model.RestoreSource, dir string) (*backup.Check, error) {
+func (r *Runner) fetch(ctx context.Context, id model.NetworkID, st backupstore.Store, from model.RestoreSource, dir string) (*backup.Check, error) {
 	found, cleared, err := r.verify(ctx, st, from, func(o backup.Options) (*backup.Check, error) {
 		o.ForRestore = true
 		return backup.Fetch(ctx, st, from.Share, dir, o)

@@ -7,21 +7,22 @@ import (
 	"slices"
 
 	"synod/internal/managed/backup"
+	"synod/internal/managed/backup/backupstore"
 	"synod/internal/managed/model"
 )
 
 // PartitionedStore is a backup store for networks that must not read each other's backups. Its own methods
 // refuse to work: only the stores that it returns have files.
 type PartitionedStore interface {
-	backup.Store
+	backupstore.Store
 	// Of returns the directory for a network. Networks that may read each other's backups share one.
-	Of(network model.NetworkID) backup.Store
+	Of(network model.NetworkID) backupstore.Store
 	// Partitions returns the directories of all networks.
-	Partitions(ctx context.Context) ([]backup.Store, error)
+	Partitions(ctx context.Context) ([]backupstore.Store, error)
 }
 
 // StoreOf returns the part of a store that a network may use.
-func StoreOf(st backup.Store, network model.NetworkID) backup.Store {
+func StoreOf(st backupstore.Store, network model.NetworkID) backupstore.Store {
 	if f, ok := st.(PartitionedStore); ok {
 		return f.Of(network)
 	}
@@ -29,7 +30,7 @@ func StoreOf(st backup.Store, network model.NetworkID) backup.Store {
 }
 
 // partitions opens all directories of a store that may have backups.
-func (r *Runner) partitions(ctx context.Context, address string) ([]backup.Store, error) {
+func (r *Runner) partitions(ctx context.Context, address string) ([]backupstore.Store, error) {
 	st, err := r.openStore(address)
 	if err != nil {
 		return nil, err
@@ -38,7 +39,7 @@ func (r *Runner) partitions(ctx context.Context, address string) ([]backup.Store
 		all, err := f.Partitions(ctx)
 		return all, storeError(err)
 	}
-	return []backup.Store{st}, nil
+	return []backupstore.Store{st}, nil
 }
 
 // recordOf returns the description of a backup for clients.
@@ -94,7 +95,7 @@ func (r *Runner) Find(ctx context.Context, address, name string) (model.BackupRe
 }
 
 // locate returns the directory of a store that has a backup, and its entry.
-func (r *Runner) locate(ctx context.Context, address, name string) (in backup.Store, found backup.Entry, err error) {
+func (r *Runner) locate(ctx context.Context, address, name string) (in backupstore.Store, found backup.Entry, err error) {
 	partitions, err := r.partitions(ctx, address)
 	if err != nil {
 		return nil, found, err
@@ -102,7 +103,7 @@ func (r *Runner) locate(ctx context.Context, address, name string) (in backup.St
 	for _, st := range partitions {
 		e, err := backup.Look(ctx, st, name)
 		switch {
-		case errors.Is(err, backup.ErrNotFound):
+		case errors.Is(err, backupstore.ErrNotFound):
 		case err != nil && e.Manifest == nil: // a mark that cannot be read must not prevent a restore
 			return nil, found, storeError(backup.SuggestVersion(ctx, st, name, err))
 		case in != nil:
@@ -118,7 +119,7 @@ func (r *Runner) locate(ctx context.Context, address, name string) (in backup.St
 		return in, found, nil
 	}
 	for _, st := range partitions {
-		err := backup.SuggestVersion(ctx, st, name, fmt.Errorf("backup %s: %w", name, backup.ErrNotFound))
+		err := backup.SuggestVersion(ctx, st, name, fmt.Errorf("backup %s: %w", name, backupstore.ErrNotFound))
 		if errors.Is(err, backup.ErrHasVersion) {
 			return nil, found, storeError(err)
 		}
@@ -135,7 +136,7 @@ func networkOf(e backup.Entry) string {
 }
 
 // openStore opens a backup store. The error is a *model.Error for the client.
-func (r *Runner) openStore(address string) (backup.Store, error) {
+func (r *Runner) openStore(address string) (backupstore.Store, error) {
 	st, err := r.o.Stores.Open(address)
 	if err != nil {
 		return nil, &model.Error{Code: model.CodeInvalidBackupStore, Message: err.Error(), Target: model.TargetAddress}
@@ -144,7 +145,7 @@ func (r *Runner) openStore(address string) (backup.Store, error) {
 }
 
 // storeOf opens a backup store for a network.
-func (r *Runner) storeOf(id model.NetworkID, address string) (backup.Store, error) {
+func (r *Runner) storeOf(id model.NetworkID, address string) (backupstore.Store, error) {
 	st, err := r.openStore(address)
 	if err != nil {
 		return nil, err
@@ -161,7 +162,7 @@ func (r *Runner) ownStoreWith(ctx context.Context, n model.Network, name string)
 	if err == nil {
 		_, err = backup.Read(ctx, st, name)
 	}
-	if errors.Is(err, backup.ErrNotFound) {
+	if errors.Is(err, backupstore.ErrNotFound) {
 		return ""
 	}
 	return n.Desired.Backup.Target
@@ -173,9 +174,9 @@ func restoreError(err error) error {
 	switch {
 	case errors.Is(err, backup.ErrDamaged), errors.Is(err, backup.ErrUnexpected):
 		return &model.Error{Code: model.CodeBackupDamaged, Message: err.Error() + ". This backup was not used. Restore from another backup."}
-	case errors.Is(err, backup.ErrNotFound):
+	case errors.Is(err, backupstore.ErrNotFound):
 		return &model.Error{Code: model.CodeBackupNotFound, Message: err.Error() + ". To list backups: synod backup list NETWORK."}
-	case errors.Is(err, backup.ErrArchived), errors.Is(err, backup.ErrDenied):
+	case errors.Is(err, backupstore.ErrArchived), errors.Is(err, backupstore.ErrDenied):
 		return &model.Error{Code: model.CodeInvalidBackupStore, Target: model.TargetAddress, Message: err.Error()}
 	}
 	return err

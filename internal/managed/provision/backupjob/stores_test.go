@@ -8,27 +8,27 @@ import (
 	"strings"
 	"testing"
 
-	"synod/internal/managed/backup"
+	"synod/internal/managed/backup/backupstore"
 	"synod/internal/managed/model"
 )
 
 // partitions is a store with one directory for each network. Its own methods panic.
 type partitions struct {
-	backup.Store
-	of map[string]backup.Store
+	backupstore.Store
+	of map[string]backupstore.Store
 }
 
-func (f partitions) Of(id model.NetworkID) backup.Store { return f.of[id.Group+"/"+id.Name] }
+func (f partitions) Of(id model.NetworkID) backupstore.Store { return f.of[id.Group+"/"+id.Name] }
 
-func (f partitions) Partitions(context.Context) ([]backup.Store, error) {
-	return []backup.Store{f.of["a/bank"], f.of["b/bank"]}, nil
+func (f partitions) Partitions(context.Context) ([]backupstore.Store, error) {
+	return []backupstore.Store{f.of["a/bank"], f.of["b/bank"]}, nil
 }
 
 // TestNetworkUsesItsOwnDirectoryOfAStore: a network uses its own directory of a store. Lists for people have the backups of all directories.
 func TestNetworkUsesItsOwnDirectoryOfAStore(t *testing.T) {
-	f := partitions{of: map[string]backup.Store{}}
+	f := partitions{of: map[string]backupstore.Store{}}
 	for i, network := range []string{"a/bank", "b/bank"} {
-		st, err := backup.OpenDir(t.TempDir())
+		st, err := backupstore.OpenDir(t.TempDir())
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -42,7 +42,7 @@ func TestNetworkUsesItsOwnDirectoryOfAStore(t *testing.T) {
 	}
 	m := New(Options{
 		Store:  &rig{n: model.Network{ID: model.NetworkID{Group: "b", Name: "bank"}}},
-		Stores: backup.Policy{Named: map[string]backup.Store{"default": f}}, Log: slog.New(slog.DiscardHandler),
+		Stores: backupstore.Policy{Named: map[string]backupstore.Store{"default": f}}, Log: slog.New(slog.DiscardHandler),
 	})
 	if st, err := m.storeOf(model.NetworkID{Group: "b", Name: "bank"}, ""); err != nil || st != f.of["b/bank"] {
 		t.Errorf("got %v (%v), want the directory of b/bank", st, err)

@@ -9,6 +9,7 @@ import (
 
 	"synod/internal/base/progress"
 	"synod/internal/managed/backup"
+	"synod/internal/managed/backup/backupstore"
 	"synod/internal/managed/model"
 )
 
@@ -138,7 +139,7 @@ type surveyor struct {
 	*scrubbers
 	r     *Runner
 	n     model.Network
-	st    backup.Store
+	st    backupstore.Store
 	names []string                      // of namesOf
 	made  map[string]model.BackupRecord // of madeBy
 	found survey

@@ -10,6 +10,7 @@ import (
 	"synod"
 	"synod/internal/crypto/trusted"
 	"synod/internal/managed/backup"
+	"synod/internal/managed/backup/backupstore"
 	"synod/internal/managed/model"
 )
 
@@ -37,7 +38,7 @@ func trusting(keys []string) backup.Options {
 }
 
 // verificationOf returns the options for a backup in a store. A verification, a test and a restore use the same.
-func (r *Runner) verificationOf(ctx context.Context, st backup.Store, from model.RestoreSource) (backup.Options, error) {
+func (r *Runner) verificationOf(ctx context.Context, st backupstore.Store, from model.RestoreSource) (backup.Options, error) {
 	m, err := backup.Read(ctx, st, from.Share)
 	if err != nil {
 		return backup.Options{}, err
@@ -71,7 +72,7 @@ var errOtherNetwork = fmt.Errorf("%w: its manifest names the service of another 
 
 // keysByName returns the keys of the network of which the server knows that it has made a backup. last is the
 // transaction that the server has verified then, or zero.
-func (r *Runner) keysByName(ctx context.Context, networks []model.Network, st backup.Store, from model.RestoreSource) (keys []string, last synod.TxID, err error) {
+func (r *Runner) keysByName(ctx context.Context, networks []model.Network, st backupstore.Store, from model.RestoreSource) (keys []string, last synod.TxID, err error) {
 	name := parseName(from.Share)
 	root, err := r.openStore(from.Target)
 	if err != nil {
@@ -124,7 +125,7 @@ func keysByManifest(networks []model.Network, m *backup.Manifest) []string {
 }
 
 // verify calls run with the options for a backup. It also returns the marks that this check removes if it succeeds.
-func (r *Runner) verify(ctx context.Context, st backup.Store, from model.RestoreSource, run func(backup.Options) (*backup.Check, error)) (*backup.Check, []backup.Finding, error) {
+func (r *Runner) verify(ctx context.Context, st backupstore.Store, from model.RestoreSource, run func(backup.Options) (*backup.Check, error)) (*backup.Check, []backup.Finding, error) {
 	o, err := r.verificationOf(ctx, st, from)
 	if err != nil {
 		return nil, nil, err

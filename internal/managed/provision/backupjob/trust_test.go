@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"synod/internal/managed/backup"
+	"synod/internal/managed/backup/nodefiles"
 	"synod/internal/managed/model"
 )
 
@@ -18,14 +19,14 @@ func (g *rig) replace(name, certificate string) {
 	g.must(os.RemoveAll(filepath.Join(g.dir, name)))
 	about := g.r.describeBackup(g.n)
 	about.Service = certificate
-	_, err := backup.Append(g.t.Context(), g.st, name, backup.Dirs{Ledgers: []string{foreignLedger}}, about)
+	_, err := backup.Append(g.t.Context(), g.st, name, nodefiles.Dirs{Ledgers: []string{foreignLedger}}, about)
 	g.must(err)
 }
 
 const foreignLedger = "../../../../e2e/managed/testdata/release-0.1.0/data/backups/bank-20261218-181150/ledger"
 
 func TestVerifyTestAndRestoreRefuseTheSameBackups(t *testing.T) {
-	foreign := backup.OpenService(t.Context(), foreignLedger)
+	foreign := nodefiles.OpenService(t.Context(), foreignLedger)
 	remember := func(g *rig, m *backup.Manifest, seqno uint64) {
 		g.n.Status.LastBackup = &model.BackupRecord{Share: m.Name, At: m.UpdatedAt, View: 2, Seqno: seqno}
 	}
@@ -64,7 +65,7 @@ func TestVerifyTestAndRestoreRefuseTheSameBackups(t *testing.T) {
 
 func TestBackupOfAnUnknownServiceIsOnlyConsistent(t *testing.T) {
 	g := newRig(t, model.BackupPolicy{})
-	lost := backup.OpenService(t.Context(), foreignLedger)
+	lost := nodefiles.OpenService(t.Context(), foreignLedger)
 	g.replace("lost", lost)
 	// To have begun its restore does not make it known.
 	g.n.Status.Inherited, g.n.Status.ServiceStatus = []string{model.ServiceKey(lost)}, "Recovering"

@@ -7,7 +7,7 @@ import (
 
 	"synod"
 	"synod/internal/base/progress"
-	"synod/internal/managed/backup"
+	"synod/internal/managed/backup/nodefiles"
 )
 
 // Driver starts, finds and stops nodes. It keeps its state outside of this process, so that a
@@ -40,7 +40,7 @@ type Driver interface {
 	// is gone needs no record.
 	RequestReplacement(ctx context.Context, network string, ordinal int, wanted bool) error
 	// Furthest returns the stopped node from whose files the service has to be recovered: the one
-	// that backup.Furthest chooses. It returns ErrNoLedger if no node has a ledger. Disks that it cannot
+	// that nodefiles.Furthest chooses. It returns ErrNoLedger if no node has a ledger. Disks that it cannot
 	// read may have later commits: from then on, Stop keeps their files.
 	Furthest(ctx context.Context, network string) (Disk, error)
 	// KeepBeyond makes Stop keep the files in which Furthest has found a signature beyond last, the last entry
@@ -96,7 +96,7 @@ type Local interface {
 	Driver
 	// Files returns the directories with the ledger files and snapshots of these nodes, and with the
 	// files that SaveLedger has saved.
-	Files(network string, ordinals []int) backup.Dirs
+	Files(network string, ordinals []int) nodefiles.Dirs
 	// SaveLedger saves the committed ledger files of a stopped node where the other nodes of the
 	// network read them.
 	SaveLedger(ctx context.Context, network string, ordinal int) error

@@ -16,7 +16,7 @@ import (
 
 	"synod/client"
 	"synod/internal/lab/testkit"
-	"synod/internal/managed/backup"
+	"synod/internal/managed/backup/nodefiles"
 	"synod/internal/managed/provision/provisiontest"
 	"synod/internal/store/wholefile"
 )
@@ -183,7 +183,7 @@ func TestOperatorAuthenticatesByMTLSWithBothSignatureFormats(t *testing.T) {
 	key := readKey(t, filepath.Join(dir, "key.pem"))
 	address, service := provisiontest.NewNodeWithFiles(t, own.cert)
 	connect := func(op *Operator) error {
-		src, err := backup.NewNodes(backup.NodesOptions{
+		src, err := nodefiles.NewNodes(nodefiles.NodesOptions{
 			Service: service, Member: *op.tls, Scratch: dir, Addresses: func(context.Context) ([]string, error) { return []string{address}, nil },
 		})
 		if err != nil {

@@ -4,7 +4,7 @@ import (
 	"context"
 	"path/filepath"
 
-	"synod/internal/managed/backup"
+	"synod/internal/managed/backup/nodefiles"
 	"synod/internal/managed/provision/driver"
 )
 
@@ -17,7 +17,7 @@ func (d *Driver) CheckDisks(ctx context.Context, network string, ordinals []int)
 		}
 		home := d.home(network, ordinal)
 		ledger := filepath.Join(home, "ledger")
-		if wasUnread(home) || backup.Tip(ctx, ledger).SeqNo == 0 || backup.Damaged(ctx, ledger) {
+		if wasUnread(home) || nodefiles.Tip(ctx, ledger).SeqNo == 0 || nodefiles.Damaged(ctx, ledger) {
 			return driver.Unreadable(ordinal)
 		}
 	}

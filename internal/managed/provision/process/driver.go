@@ -17,7 +17,7 @@ import (
 	"time"
 
 	"synod/internal/base/ctxtime"
-	"synod/internal/managed/backup"
+	"synod/internal/managed/backup/nodefiles"
 	"synod/internal/managed/provision/driver"
 	"synod/internal/store/takeover"
 	"synod/internal/store/wholefile"
@@ -107,8 +107,8 @@ func (d *Driver) LogFile(network string, ordinal int) string {
 }
 
 // Files implements driver.Local.
-func (d *Driver) Files(network string, ordinals []int) backup.Dirs {
-	var src backup.Dirs
+func (d *Driver) Files(network string, ordinals []int) nodefiles.Dirs {
+	var src nodefiles.Dirs
 	for _, ordinal := range ordinals {
 		home := d.home(network, ordinal)
 		src.Ledgers, src.Snapshots = append(src.Ledgers, filepath.Join(home, "ledger")), append(src.Snapshots, filepath.Join(home, "snapshots"))
@@ -135,7 +135,7 @@ func (d *Driver) Furthest(ctx context.Context, network string) (driver.Disk, err
 	for i, ordinal := range all {
 		ledgers[i] = filepath.Join(d.home(network, ordinal), "ledger")
 	}
-	best, keep, tips := backup.Furthest(ctx, ledgers)
+	best, keep, tips := nodefiles.Furthest(ctx, ledgers)
 	if best < 0 {
 		return driver.Disk{}, d.noLedger(network, all)
 	}

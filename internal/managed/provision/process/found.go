@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"path/filepath"
 
-	"synod/internal/managed/backup"
+	"synod/internal/managed/backup/nodefiles"
 	"synod/internal/store/wholefile"
 )
 
@@ -55,9 +55,9 @@ func (d *Driver) OpenedService(ctx context.Context, network string) (ordinal int
 	if err != nil {
 		return 0, "", err
 	}
-	certificate = backup.OpenService(ctx, filepath.Join(d.home(network, disk.Ordinal), "ledger"))
+	certificate = nodefiles.OpenService(ctx, filepath.Join(d.home(network, disk.Ordinal), "ledger"))
 	if certificate == "" { // the opening may be in a file that the node could not fetch
-		certificate = backup.OpenService(ctx, d.kept(network))
+		certificate = nodefiles.OpenService(ctx, d.kept(network))
 	}
 	return disk.Ordinal, certificate, ctx.Err()
 }

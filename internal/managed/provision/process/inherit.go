@@ -8,7 +8,7 @@ import (
 	"path/filepath"
 
 	"synod/internal/base/progress"
-	"synod/internal/managed/backup"
+	"synod/internal/managed/backup/nodefiles"
 	"synod/internal/managed/provision/driver"
 	"synod/internal/store/ledger"
 	"synod/internal/store/snapshot"
@@ -41,7 +41,7 @@ func (d *Driver) takeOver(ctx context.Context, home, network string, from driver
 	// A pruned ledger cannot.
 	var oldest ledger.SnapshotName
 	needed, err := snapshot.NeededIn(own)
-	if err == nil && needed == 0 && backup.First(own) == 1 {
+	if err == nil && needed == 0 && nodefiles.First(own) == 1 {
 		oldest, err = takeover.NewestSnapshot(snapshotDir)
 	}
 	if err == nil {

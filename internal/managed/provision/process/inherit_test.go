@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"synod/internal/lab/testkit"
-	"synod/internal/managed/backup"
+	"synod/internal/managed/backup/nodefiles"
 	"synod/internal/managed/provision/driver"
 	"synod/internal/store/ledger"
 	"synod/internal/store/takeover"
@@ -135,7 +135,7 @@ func TestARecoveryGetsTheFilesThatOnlyOtherDisksHave(t *testing.T) {
 	}
 	disk := testkit.Must(d.Furthest(t.Context(), "net-1"))
 	testkit.NoError(t, d.takeOver(t.Context(), next, "net-1", driver.Recover{Node: disk.Ordinal}))
-	if first := backup.First(filepath.Join(next, "ledger")); disk.Ordinal != 1 || first != 1 {
+	if first := nodefiles.First(filepath.Join(next, "ledger")); disk.Ordinal != 1 || first != 1 {
 		t.Errorf("got the ledger of node %d from entry %d on, want that of node 1, and all of it", disk.Ordinal, first)
 	}
 }

@@ -9,7 +9,7 @@ import (
 
 	"synod"
 	"synod/internal/lab/testkit"
-	"synod/internal/managed/backup"
+	"synod/internal/managed/backup/nodefiles"
 	"synod/internal/managed/model"
 )
 
@@ -56,7 +56,7 @@ func TestFilesThatARecoveryCouldNotReadStay(t *testing.T) {
 
 func TestFilesBeyondTheRecoveredLedgerStay(t *testing.T) {
 	const source = "../../../store/ledger/testdata/ledger"
-	tip := backup.Tip(t.Context(), source)
+	tip := nodefiles.Tip(t.Context(), source)
 	for name, c := range map[string]struct {
 		last     synod.TxID
 		returned bool // an earlier recovery could not read node 0

@@ -1,6 +1,0 @@
-//go:build !unix
-
-package backup
-
-// DeviceOf returns 0, because no server runs on these systems.
-func DeviceOf(string) uint64 { return 0 }
