@@ -11,6 +11,8 @@ import functools
 import pathlib
 import re
 import tomllib
+from collections.abc import Sequence
+from typing import Any, NamedTuple
 
 HERE = pathlib.Path(__file__).resolve().parent
 PASSED, FAILED, INTENDED, INAPPLICABLE, NOT_RUN = "passed", "FAILED", "failed by design", "cannot run", "not run"
@@ -30,41 +32,62 @@ BUILD = """**All results are of one build: that of commit `{commit}`, of {date}.
 """
 PEER = "- The suites of CCF {release} are those of {version} at commit `{commit}`, of {date}: {age} older than this build.\n"
 
-# product is what `tools/product nodes` prints. It stays the same through commits that do not change the nodes' code.
-Build = collections.namedtuple("Build", "product commit date")
-Peer = collections.namedtuple("Peer", "version commit date")  # a checkout of CCF
-Result = collections.namedtuple("Result", "verdict reason")
+
+class Build(NamedTuple):
+    product: str  # what `tools/product nodes` prints: it stays the same through commits that do not change the nodes' code
+    commit: str
+    date: str
 
 
-class Row(collections.namedtuple("Row", "number name needs script part arguments")):
+class Peer(NamedTuple):
+    """A checkout of CCF."""
+
+    version: str
+    commit: str
+    date: str
+
+
+class Result(NamedTuple):
+    verdict: str
+    reason: str
+
+
+class Row(NamedTuple):
     """A line of rows.txt."""
 
+    number: str
+    name: str
+    needs: str
+    script: str
+    part: str
+    arguments: str
+
     @property
-    def release(self):
+    def release(self) -> int:
         """The major version of CCF whose suite it is."""
         return 6 if self.number.startswith("c") else 7
 
 
-def rows():
+def rows() -> list[Row]:
     lines = [line for line in (HERE / "rows.txt").read_text().splitlines() if line and line[0] != "#"]
     return [Row(*("" if word == "-" else word for word in line.split(None, 5))) for line in lines]
 
 
 @functools.cache
-def remarks():
+def remarks() -> dict[str, dict[str, Any]]:
     return tomllib.loads((HERE / "remarks.toml").read_text(encoding="utf-8"))
 
 
-def remark(row):
+def remark(row: Row) -> dict[str, Any]:
     return remarks().get(row.number, {})
 
 
-def inapplicable(row):
+def inapplicable(row: Row) -> str | None:
     """Why no machine can run the row on Synod, or None."""
     return remark(row)["text"] if remark(row).get("never") else None
 
 
-def difference(subject):
+def difference(subject: str) -> str:
     """A link to the item of differences.md that has this subject."""
     anchor = ""
     for line in (HERE.parents[1] / "docs/ccf/differences.md").read_text(encoding="utf-8").splitlines():
@@ -75,12 +98,12 @@ def difference(subject):
     raise SystemExit(f"remarks.toml names {subject!r}, but no item of differences.md has this subject")
 
 
-def explain(row):
+def explain(row: Row) -> str:
     links = ", ".join(map(difference, remark(row).get("differences", [])))
-    return remark(row).get("text", "") + (f" See {links}." if links else "")
+    return str(remark(row).get("text", "")) + (f" See {links}." if links else "")
 
 
-def judge(row, passed, log):
+def judge(row: Row, passed: bool, log: str) -> Result:
     """The result of a row, from the exit status and the output of its script."""
     if passed and not log.strip() and not remark(row).get("silent"):  # -R has matched nothing
         return Result(FAILED, "the script has no such sub-run")
@@ -98,7 +121,7 @@ def judge(row, passed, log):
     return Result(FAILED, f"`{text}`" + (f" in `{functions[-1]}`" if functions else ""))
 
 
-def parse(page):
+def parse(page: str) -> dict[str, Result]:
     """The results on a page that render has written, by the numbers of their rows."""
     results = {}
     for line in page.splitlines():
@@ -110,19 +133,19 @@ def parse(page):
     return results
 
 
-def parse_build(page):
+def parse_build(page: str) -> Build | None:
     """The build that the results on a page are of, or None."""
     found = re.search(r"commit `(\w+)`, of ([\d-]+)\.\*\*.*\n<!-- product (\w+) -->", page)
-    return found and Build(product=found[3], commit=found[1], date=found[2])
+    return Build(product=found[3], commit=found[1], date=found[2]) if found else None
 
 
-def parse_peers(page):
+def parse_peers(page: str) -> dict[int, Peer]:
     """The checkouts of CCF that a page names, by their major versions."""
     found = re.findall(r"^- The suites of CCF (\d) are those of (\S+) at commit `(\w+)`, of ([\d-]+):", page, re.MULTILINE)
     return {int(release): Peer(*peer) for release, *peer in found}
 
 
-def origin(build, peers):
+def origin(build: Build, peers: dict[int, Peer]) -> str:
     """The paragraphs that say what has run."""
     text = BUILD.format(**build._asdict()) + "\n"
     for release, peer in sorted(peers.items(), reverse=True):
@@ -132,7 +155,7 @@ def origin(build, peers):
     return text
 
 
-def shown(row, result):
+def shown(row: Row, result: Result | None) -> Result:
     """The result with the present text of remarks.toml."""
     if inapplicable(row):
         return Result(INAPPLICABLE, explain(row))
@@ -143,18 +166,18 @@ def shown(row, result):
     return result
 
 
-def table(head, lines):
+def table(head: Sequence[str], lines: Sequence[Sequence[object]]) -> str:
     text = ["| " + " | ".join(map(str, cells)) + " |\n" for cells in (head, *lines)]
     return "".join([text[0], "|---" * len(head) + "|\n", *text[1:]])
 
 
-def listing(groups):
+def listing(groups: dict[str, list[Row]]) -> str:
     """A list with one item for each group of rows."""
     names = {label: ", ".join(f"{row.number} `{row.name}`" for row in group) for label, group in groups.items()}
     return "".join(f"- {label}: {text}\n" for label, text in names.items())
 
 
-def render(results, build, peers):
+def render(results: dict[str, Result], build: Build, peers: dict[int, Peer]) -> str:
     totals, exceptions = [], []
     passed, not_run = collections.defaultdict(list), collections.defaultdict(list)
     for title, pattern in SECTIONS.items():
@@ -177,7 +200,7 @@ def render(results, build, peers):
     return "\n".join([HEAD, origin(build, peers), table(("Suites", "rows", *VERDICTS), totals), *sections])
 
 
-def record(path, results, build, peers):
+def record(path: pathlib.Path, results: dict[str, Result], build: Build, peers: dict[int, Peer]) -> None:
     """Adds results, by the numbers of their rows, to the page. Several runs may do so at once."""
     with open(path, "a+", encoding="utf-8") as page:
         fcntl.flock(page, fcntl.LOCK_EX)

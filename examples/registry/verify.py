@@ -11,33 +11,34 @@ import json
 import sys
 from hashlib import sha256
 from pathlib import Path
+from typing import Any
 
 import cbor2
 from ccf.receipt import verify_cose
-from pyscitt.verify import StaticTrustStore
+from pyscitt.verify import StaticTrustStore  # type: ignore[import-not-found]
 
 
 class NotProven(Exception):
     pass
 
 
-def need(condition, reason):
+def need(condition: object, reason: str) -> None:
     if not condition:
         raise NotProven(reason)
 
 
-def count(value):
+def count(value: Any) -> int:
     need(type(value) is int and 0 <= value < 2**63, f"{value!r} is not a size or an index")
-    return value
+    return int(value)
 
 
-def digest(text):
+def digest(text: str) -> bytes:
     value = bytes.fromhex(text)
     need(len(value) == 32, f"{text!r} is not a SHA-256 hash")
     return value
 
 
-def read_json(path, *members):
+def read_json(path: Path, *members: str) -> list[Any]:
     value = json.loads(path.read_bytes())  # also with a byte order mark, or as UTF-16
     need("error" not in value, f"{path} is an error of the service: {value.get('error')}")
     for member in members:
@@ -45,7 +46,7 @@ def read_json(path, *members):
     return [value[member] for member in members]
 
 
-def checkpoint(path, trust):
+def checkpoint(path: Path, trust: StaticTrustStore) -> tuple[int, bytes]:
     """Returns the size and the root of a checkpoint that the service has signed."""
     size, root, receipt = read_json(path, "size", "root", "receipt")
     size, root, receipt = count(size), digest(root), base64.b64decode(receipt)
@@ -57,11 +58,11 @@ def checkpoint(path, trust):
     return size, root
 
 
-def node(left, right):
+def node(left: bytes, right: bytes) -> bytes:
     return sha256(b"\x01" + left + right).digest()
 
 
-def climb(position, last, start, path):
+def climb(position: int, last: int, start: bytes, path: list[bytes]) -> tuple[bytes, bytes]:
     """Follows a path upwards, as in RFC 9162, sections 2.1.3.2 and 2.1.4.2.
 
     Returns the root of the leaves up to the starting node, and the root of all leaves.
@@ -80,13 +81,13 @@ def climb(position, last, start, path):
     return prefix, whole
 
 
-def check_inclusion(entry, index, size, root, path):
+def check_inclusion(entry: bytes, index: int, size: int, root: bytes, path: list[bytes]) -> None:
     need(index < size, f"a register of size {size} has no entry {index}")
     _, found = climb(index, size - 1, sha256(b"\x00" + entry).digest(), path)
     need(found == root, f"the proof does not lead from this statement, as entry {index}, to the checkpoint")
 
 
-def check_consistency(old_size, old_root, size, root, path):
+def check_consistency(old_size: int, old_root: bytes, size: int, root: bytes, path: list[bytes]) -> None:
     need(old_size <= size, f"the register has shrunk from {old_size} to {size} entries, or the files are swapped")
     if old_size == 0:
         found = (sha256().digest(), root)
@@ -104,7 +105,7 @@ def check_consistency(old_size, old_root, size, root, path):
     need(found == (old_root, root), "entries of the older checkpoint have changed, or the proof is wrong")
 
 
-def inclusion(args, trust):
+def inclusion(args: argparse.Namespace, trust: StaticTrustStore) -> str:
     size, root = checkpoint(args.checkpoint, trust)
     index, proof_size, path = read_json(args.proof, "index", "size", "path")
     need(proof_size == size, f"the proof is for size {proof_size}, the checkpoint has size {size}")
@@ -117,7 +118,7 @@ def inclusion(args, trust):
     return f"{args.statement} is entry {index} in the register of size {size}"
 
 
-def consistency(args, trust):
+def consistency(args: argparse.Namespace, trust: StaticTrustStore) -> str:
     older, newer = checkpoint(args.older, trust), checkpoint(args.newer, trust)
     start, end, path = read_json(args.proof, "from", "to", "path")
     need((start, end) == (older[0], newer[0]), f"the proof is from {start} to {end}, not from {older[0]} to {newer[0]}")
@@ -125,7 +126,7 @@ def consistency(args, trust):
     return f"the register of size {older[0]} is a prefix of the register of size {newer[0]}"
 
 
-def main():
+def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawTextHelpFormatter)
     commands = parser.add_subparsers(required=True)
     for run, about, files in (
