@@ -48,7 +48,13 @@ var harmlessUses = []harmlessUse{
 	{"package hono", "addEventListener", ""}, // only in app.fire, which is for service workers
 	{"package luxon", "intl", webapi.TimeZones},
 	{"package luxon", "locale", webapi.TimeZones},
+	{"package papaparse", "XMLHttpRequest", ""}, // only for a download
+	{"package papaparse", "setTimeout", ""},     // only to resume a stream
 }
+
+// unreached has the features that a tested package names only in code that no node runs. Papa Parse makes a web
+// worker with URL and Blob, which would add 400 kB to a bundle.
+var unreached = map[string][]string{"package papaparse": {"url", "blob"}}
 
 // toWarnOf returns those of the files and packages that use a global or a feature whose use may fail.
 func toWarnOf(name string, owners map[string]bool, meta metafile) []string {
@@ -130,7 +136,8 @@ func findNeeds(options api.BuildOptions, meta metafile) needs {
 	var n needs
 	for _, f := range webapi.Features() {
 		imported := f.Import != "" && meta.imports(f.Import)
-		if used[f.Name] == nil && !imported {
+		maps.DeleteFunc(used[f.Name], func(owner string, _ bool) bool { return slices.Contains(unreached[owner], f.Name) })
+		if len(used[f.Name]) == 0 && !imported {
 			continue
 		}
 		n.features = append(n.features, f)

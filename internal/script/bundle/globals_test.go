@@ -48,6 +48,20 @@ func TestBundleGetsOnlyThePartsOfTheWebAPIThatItUses(t *testing.T) {
 	}
 }
 
+func TestBundleLacksWhatAPackageNeedsOnlyInABrowser(t *testing.T) {
+	const papa = "-- node_modules/papaparse/index.js --\nglobalThis.start = () => URL.createObjectURL(new Blob([]))\n"
+	for code, want := range map[string]bool{`import "papaparse"`: false, `import "papaparse"; new URL("a:b")`: true} {
+		res, err := buildWith(t, code, papa)
+		if err != nil {
+			t.Fatal(code, err)
+		}
+		texts := res.Bundle.Texts()
+		if (texts["synod/web/url.js"] != "") != want || texts["synod/web/blob.js"] != "" {
+			t.Errorf("%s: got %d modules, want no Blob, and URL: %t", code, len(texts), want)
+		}
+	}
+}
+
 func TestBuildNamesWhatANodeLacks(t *testing.T) {
 	const use = `import "@a/b"`
 	const luxon = "-- node_modules/luxon/index.js --\nf(new Intl.DateTimeFormat(), n.toLocaleString())\n"

@@ -1,5 +1,5 @@
 // CSV, as spreadsheets write it: with any usual separator, and with lines above the header.
-// Papa Parse would keep the quotes of ="007" and of a field after a space, and would split such a field at its commas.
+import { parse } from 'papaparse'
 import { invalidFile } from './text'
 
 export interface Line {
@@ -34,8 +34,9 @@ export function readCsv(text: string, score: (fields: string[]) => number): Shee
   let best = { score: -1, at: 0, separator: ',', fields: [''] }
   for (let at = declared ? 1 : 0; at < lines.length && at <= titleLinesMax; at++) {
     for (const separator of declared ? [declared] : separators) {
-      const fields = splitLine(lines[at], separator)
-      if (!Array.isArray(fields)) continue
+      const { data, errors } = split(lines[at], separator)
+      if (errors.length > 0) continue
+      const fields = data[0]
       const points = score(fields)
       if (points > best.score) best = { score: points, at, separator, fields }
     }
@@ -47,50 +48,33 @@ export function readCsv(text: string, score: (fields: string[]) => number): Shee
       .map((text, i) => ({ number: i + 1, text }))
       .slice(declared ? 1 : 0),
     header: { number: best.at + 1, fields: best.fields },
-    lines: best.score > 0 ? [...below(lines, best.at + 1, best.separator)] : [],
+    lines: best.score > 0 ? below(lines, best.at + 1, best.separator) : [],
   }
 }
 
-function* below(lines: string[], from: number, separator: string): Generator<Line> {
-  for (let at = from; at < lines.length; at++) {
-    const number = at + 1
-    let text = lines[at]
-    let fields = splitLine(text, separator)
-    while (fields === 'open' && at + 1 < lines.length && text.length <= lineLengthMax) {
-      // A field in quotes continues on the next line. Only a line with a quote can end it.
-      text += `\n${lines[++at]}`
-      if (lines[at].includes('"')) fields = splitLine(text, separator)
-    }
-    if (fields === 'open') throw invalidFile(`Line ${number}: a quotation mark opens a field, and none closes it.`)
-    if (fields === 'stray') {
-      throw invalidFile(`Line ${number}: text follows a closing quotation mark. Within quotes, write " as "".`)
-    }
-    yield { number, fields, continued: at >= number }
-  }
+function below(lines: string[], from: number, separator: string): Line[] {
+  const { data, errors } = split(lines.slice(from).join('\n'), separator)
+  let next = from + 1
+  const rows = data.map(fields => {
+    const number = next
+    next += fields.join('').split('\n').length
+    return { number, fields, continued: next > number + 1 }
+  })
+  if (errors.length === 0) return rows
+  const cause =
+    errors[0].code === 'MissingQuotes'
+      ? 'a quotation mark opens a field, and none closes it.'
+      : 'text follows a closing quotation mark. Within quotes, write " as "".'
+  throw invalidFile(`Line ${rows[errors[0].row ?? 0].number}: ${cause}`)
 }
 
-/** The engine is slow with single characters, so this splits first, and then joins what quotes hold together. */
-function splitLine(text: string, separator: string): string[] | 'open' | 'stray' {
-  const parts = text.split(separator)
-  if (!text.includes('"')) return parts
-  const fields: string[] = []
-  for (let i = 0; i < parts.length; i++) {
-    let field = parts[i].trimStart()
-    if (field.startsWith('="')) field = field.slice(1) // ="007" keeps a text in Excel
-    if (field[0] !== '"') {
-      fields.push(field)
-      continue
-    }
-    let quotes = field.split('"').length - 1
-    while (quotes % 2 === 1) {
-      if (++i === parts.length) return 'open'
-      field += separator + parts[i]
-      quotes += parts[i].split('"').length - 1
-    }
-    field = field.trimEnd()
-    const pieces = field.slice(1, -1).split('""')
-    if (!field.endsWith('"') || (quotes > 2 && pieces.some(piece => piece.includes('"')))) return 'stray'
-    fields.push(pieces.join('"'))
-  }
-  return fields
+/** Papa Parse gets the separator and the line end, so that it guesses neither. It makes no keys, so it renames none. */
+function split(text: string, separator: string): ReturnType<typeof parse> {
+  // After a space, or in Excel's ="007", Papa Parse would take quotes for text, and split the field at its commas.
+  const start = `(^|[\\n\\u${separator.charCodeAt(0).toString(16).padStart(4, '0')}])`
+  const tight = /[ =]"/.test(text) ? text.replace(new RegExp(`${start} *=?((?:"[^"]*"?)+)`, 'g'), '$1$2') : text
+  const result = parse(`${tight}\n`, { delimiter: separator, newline: '\n' })
+  if (result.meta.delimiter !== separator)
+    throw invalidFile('Line 1 names a separator that CSV cannot have. Remove it.')
+  return result
 }

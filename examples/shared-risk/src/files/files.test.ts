@@ -141,6 +141,17 @@ test('an amount that a comma has split is never stored', () => {
   expect(cents(withColumn('comment', `${row},late,`, `${row},,`))).toEqual([120050, 120050])
 })
 
+test('quotes hold a field together, and its lines are counted', () => {
+  const name = (field: string) => read(`sector,counterparty,country,amount\nEnergy,${field},España,1`).rows[0][0]
+  expect(name(' "A, B" ')).toBe('A, B')
+  expect(name('="0,07"')).toBe('0,07')
+  expect(name('"A, ""B"", =""C"""')).toBe('A, "B", ="C"')
+  expect(name('A "B"')).toBe('A "B"')
+  expect(() => name(' "A')).toThrow('Line 2: a quotation mark opens')
+  expect(() => read(withColumn('x', `${row},"two\nlines"`, '', `${row},"a"b`))).toThrow('Line 5: text follows')
+  expect(() => read(`sep="\n${clean}`)).toThrow('Line 1 names a separator')
+})
+
 test('no row is dropped', () => {
   expect(() => read(`${row}\n${clean}`)).toThrow('Line 1 looks like a row, but is above the header')
   expect(() => read(`${clean}Source AG;Energy;España;5`)).toThrow('Line 4 has a whole row in one field')
