@@ -12,6 +12,9 @@ import (
 
 var sources = app.MapOf[string, wire.Source]("private:synod.sources")
 
+// sourceWritersMap has the user who has last written each source. It is apart from sources, so that most entries leave it alone.
+const sourceWritersMap = "private:synod.source_writers"
+
 // bodyMax holds the largest batch, and the largest contents even if JSON needs six bytes for each of theirs.
 const bodyMax = max(batchBytesMax, 6*wire.ContentsMax+64<<10)
 
@@ -143,10 +146,11 @@ func advanceSource(c *app.Context, in newEntry, e wire.Entry) error {
 	if in.Source == "" || in.Sequence == 0 {
 		return badQuery("The parameters source and sequence go together, and a sequence begins at 1.")
 	}
-	s, err := sourceOf(c, sourceName{Source: in.Source})
+	state, err := sourceOf(c, sourceName{Source: in.Source})
 	if err != nil {
 		return err
 	}
+	s := state.Source
 	full := false
 	c.WithoutConflicts(func() { full = s.Sequence == 0 && sources.Len(c.Tx()) >= wire.SourcesMax })
 	switch {
@@ -169,6 +173,9 @@ func advanceSource(c *app.Context, in newEntry, e wire.Entry) error {
 		e.Contents = line
 		s = s.After(e)
 	}
+	if state.Writer != c.Caller.ID {
+		c.Tx().Put(sourceWritersMap, []byte(in.Source), []byte(c.Caller.ID))
+	}
 	return sources.Put(c.Tx(), in.Source, s)
 }
 
@@ -177,10 +184,11 @@ type sourceName struct {
 	Source string `query:"source"`
 }
 
-func sourceOf(c *app.Context, in sourceName) (wire.Source, error) {
+func sourceOf(c *app.Context, in sourceName) (wire.SourceState, error) {
 	if err := wire.CheckName("source", in.Source, wire.SourceIDMax); err != nil {
-		return wire.Source{}, err
+		return wire.SourceState{}, err
 	}
 	s, _, err := sources.Get(c.Tx(), in.Source)
-	return s, err
+	writer, _ := c.Tx().Get(sourceWritersMap, []byte(in.Source))
+	return wire.SourceState{Source: s, Writer: string(writer)}, err
 }

@@ -24,5 +24,5 @@ func TestASourceCountsTheLinesOfAPack(t *testing.T) {
 	f.admin.Post("/transactions"+v+"&packed=true", body{"contents": pack}).Expect(400)
 	f.add("&source=s&sequence=2&packed=true", pack)
 	f.admin.Post("/transactions"+v+"&source=s&sequence=3&packed=true", body{"contents": pack}).ExpectError(409, wire.CodeSequence)
-	f.admin.Get("/sources" + v + "&source=s").ExpectBody(`{"digest":"` + want.Digest + `","sequence":3}`)
+	f.admin.Get("/sources" + v + "&source=s").ExpectBody(`{"digest":"` + want.Digest + `","sequence":3,"writer":"` + f.id("admin") + `"}`)
 }

@@ -222,7 +222,7 @@ func TestASourceWritesEachEntryOnceAndInOrder(t *testing.T) {
 	for _, query := range []string{"1", "3", "2&after=00"} {
 		f.admin.Post("/transactions"+v+"&source=s&sequence="+query, body{"contents": "x"}).ExpectError(409, wire.CodeSequence)
 	}
-	f.admin.Get("/sources" + v + "&source=s").ExpectBody(`{"digest":"` + want.Digest + `","sequence":1}`)
+	f.admin.Get("/sources" + v + "&source=s").ExpectBody(`{"digest":"` + want.Digest + `","sequence":1,"writer":"` + f.id("admin") + `"}`)
 	f.add("&source=s&sequence=2&after="+want.Digest, "2")
 	f.Interrupt(1, func(tx app.Tx) { tx.Put(sources.Name(), []byte("s"), []byte(`{"sequence":3}`)) })
 	f.admin.Post("/transactions"+v+"&source=s&sequence=3", body{"contents": "x"}).ExpectError(409, wire.CodeSequence)

@@ -17,6 +17,7 @@ type importFlags struct {
 	entries.ImportOptions
 	follow  bool
 	rejects string
+	earlier []string
 }
 
 func newImport(env *command.Env) *cobra.Command {
@@ -31,11 +32,12 @@ command succeeds.
 Run the command again to resume, or after a file has grown or was rotated. The ledger
 knows a file by its first entry, or by --source, and counts its entries. A file is complete,
 unless --follow, --source or --overlap keep says that it grows. Then a half-written last
-line waits for the next run. Without --format, and with --format raw, such a line is an
-error, and so is an empty file.
+line waits for the next run, or until a later file of the command has text. Without
+--format, and with --format raw, such a line is an error, and so is an empty file.
 
 If a file of CSV can be read in more than one way, nothing is stored, and the error names
-the option that decides. On a terminal, its first import shows the first entries, and asks.
+the option that decides. A table of words alone needs --header-line or --columns. On a
+terminal, a table's first import shows the first entries, and asks.
 
 For a log, pass --overlap keep, and name all its files, the oldest first. The ledger then
 knows a file by its place in the log, so equal lines of two files or users are both stored.`,
@@ -67,6 +69,13 @@ knows a file by its place in the log, so equal lines of two files or users are b
 		l.EarlierIDs, err = n.earlierIDs()
 		if err != nil {
 			return err
+		}
+		for _, text := range o.earlier {
+			id, err := parseWriter(text)
+			if err != nil {
+				return command.Usagef(cmd, "--earlier-user: %w", err)
+			}
+			l.EarlierIDs = append(l.EarlierIDs, wire.SpellUserID(id))
 		}
 		warnIfPublic(env, l)
 		if o.rejects != "" {
@@ -116,6 +125,7 @@ func newImportFlags(c *cobra.Command) *importFlags {
 	f.StringVar(&o.Defaults.CollectionID, "collection", wire.DefaultCollection, "collection of the lines that name none")
 	f.StringSliceVar(&o.Defaults.Tags, "tag", nil, "add this tag to each entry; may be repeated")
 	f.StringVar(&o.Source, "source", "", "name by which the ledger knows the file, instead of its first entry")
+	f.StringArrayVar(&o.earlier, "earlier-user", nil, "continue the imports of this `user`, named by an ID or a certificate's file; may be repeated")
 	f.BoolVar(&o.follow, "follow", false, "commit the lines of a pipe as they come")
 	f.BoolVar(&o.Finished, "finished", false, "with --follow, --source or --overlap keep: nothing will be added, so take a last line that has no line end")
 	f.StringVar(&o.Encoding, "encoding", "", "code page of the lines that are not UTF-8, such as windows-1252")

@@ -1,11 +1,13 @@
 package entries
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
+	"math"
 	"net/http"
 	"slices"
 	"time"
@@ -72,6 +74,15 @@ func (o *ImportOptions) grows() bool {
 	return !o.Finished && (o.following || o.Source != "" || o.Overlap == OverlapKeep)
 }
 
+// wholeSearch returns the number of lines among which an earlier import of an input is looked for. That import can
+// have any age, so only the user limits the search.
+func (o *ImportOptions) wholeSearch() int {
+	if o.LookbackChosen {
+		return o.Lookback
+	}
+	return math.MaxInt
+}
+
 // onlyCollection returns the collection of all lines, or nothing if a line can name any.
 func (o *ImportOptions) onlyCollection() string {
 	if o.Format == FormatEntries && o.Defaults.CollectionID == wire.DefaultCollection {
@@ -116,6 +127,7 @@ func (l *Ledger) Import(ctx context.Context, files []ImportFile, o ImportOptions
 	checked := make([]*importFile, len(files))
 	for i, file := range files {
 		checked[i] = newImportFile(file, &o)
+		checked[i].rotated = o.grows() && isRotated(file, files[i+1:])
 		if err := checked[i].validate(ctx); err != nil {
 			return fmt.Errorf("nothing was imported: %s: %w", file.Name, err)
 		}
@@ -151,6 +163,29 @@ func (l *Ledger) Import(ctx context.Context, files []ImportFile, o ImportOptions
 	return nil
 }
 
+// isRotated reports whether the program has left a file of its log, and has written to one of the later files.
+// A later file that is empty does not show that. Nor does one that begins with the whole file, which may be a half-made copy of it.
+func isRotated(file ImportFile, later []ImportFile) bool {
+	return slices.ContainsFunc(later, func(next ImportFile) bool { return next.Text.Size() > 0 && !beginsWith(next.Text, file.Text) })
+}
+
+// beginsWith leaves an error to the next reading of the files, and then reports true.
+func beginsWith(text, start *io.SectionReader) bool {
+	a, b := make([]byte, 4096), make([]byte, 4096)
+	for at := int64(0); at < start.Size(); at += int64(len(a)) {
+		inStart, errStart := start.ReadAt(a, at)
+		inText, errText := text.ReadAt(b[:inStart], at)
+		err := cmp.Or(errText, errStart)
+		if err != nil && !errors.Is(err, io.EOF) {
+			return true
+		}
+		if !bytes.Equal(a[:inStart], b[:inText]) {
+			return false
+		}
+	}
+	return true
+}
+
 func newImportFile(file ImportFile, o *ImportOptions) *importFile {
 	return &importFile{input: input{ImportOptions: o, name: file.Name}, text: &steadyFile{SectionReader: file.Text}, modified: file.Modified}
 }
@@ -164,7 +199,7 @@ func (r *resumption) run(ctx context.Context) (Imported, error) {
 	}
 	err := r.find(ctx)
 	if err == nil && r.known > 0 {
-		err = r.checkWriter(ctx, &f.input, r.last, r.done())
+		err = r.checkWriter(ctx, &f.input, r.source, r.last)
 	}
 	base := r.committed.Sequence
 	if err == nil && !r.done() && base == 0 {

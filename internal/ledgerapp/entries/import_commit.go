@@ -23,6 +23,7 @@ type importer struct {
 	*Ledger
 	source    string
 	committed wire.Source // how far the ledger has the source
+	writer    string      // of its last entry, if the ledger has recorded that
 	readAt    synod.TxID  // the ledger's newest transaction at that time
 }
 
@@ -41,7 +42,7 @@ func (l *Ledger) openSource(ctx context.Context, source string) (*importer, erro
 
 // refresh waits until all that the source has is committed.
 func (im *importer) refresh(ctx context.Context) error {
-	var state wire.Source
+	var state wire.SourceState
 	res, err := im.Read(ctx, path("sources", url.Values{"source": {im.source}}), &state)
 	if refusal(err).Status == http.StatusForbidden {
 		return hint.Add(err, "an import also reads, to find out which lines the ledger has. "+
@@ -50,7 +51,8 @@ func (im *importer) refresh(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	im.committed = state
+	im.committed = state.Source
+	im.writer = state.Writer
 	im.readAt = res.TxID
 	return nil
 }

@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"iter"
-	"math"
 	"strings"
 
 	"synod/internal/base/hint"
@@ -20,7 +19,7 @@ import (
 
 // disputedRows has what another reading of an input would have left in the ledger.
 type disputedRows struct {
-	lines   map[fingerprint]int  // of the disputed rows, by their outline
+	lines   map[fingerprint]int  // of the rows, by their outline
 	entries map[fingerprint]bool // which these rows give now
 	empty   bool                 // it has a row without values, which releases up to 0.5.0 stored
 
@@ -64,7 +63,7 @@ func (in *input) disputedRows(records iter.Seq2[logfile.Record, error]) (*disput
 		switch {
 		case errors.Is(bad, logfile.ErrEmptyRow):
 			d.empty = true
-		case !r.Disputed || in.Format != FormatCSV || len(d.entries) >= LookbackDefault:
+		case in.Format != FormatCSV || len(d.entries) >= LookbackDefault:
 		case bad != nil:
 			d.lines[fingerprintWith(e, plain.Replace(string(r.Raw)+","))] = r.Line
 		default:
@@ -85,25 +84,21 @@ func (in *input) disputedRows(records iter.Seq2[logfile.Record, error]) (*disput
 	return d, nil
 }
 
-// checkOtherReading searches the collection before the first entry of a source is written. The other import can have
-// any age, so only the user limits the search.
+// checkOtherReading searches the collection before the first entry of a source is written. Any table can have been
+// read with other names or another separator.
 func (l *Ledger) checkOtherReading(ctx context.Context, source string, in *input, records iter.Seq2[logfile.Record, error]) error {
-	if !in.disputed {
+	if in.Format != FormatCSV && !in.converted {
 		return nil
 	}
 	im, err := l.openSource(ctx, source) // the search begins at the time of this read
 	if err != nil {
 		return err
 	}
-	most := math.MaxInt
-	if in.LookbackChosen {
-		most = in.Lookback
-	}
 	var d *disputedRows
 	var failed error
 	hasEmpty := false
 	has := map[fingerprint]bool{}
-	err = im.newestLines(ctx, in.onlyCollection(), most, func(e wire.Entry, _ int) bool {
+	err = im.newestLines(ctx, in.onlyCollection(), in.wholeSearch(), func(e wire.Entry, _ int) bool {
 		if d == nil { // most collections of a first import are empty
 			d, failed = in.disputedRows(records)
 		}

@@ -24,12 +24,13 @@ func (l *Ledger) Follow(ctx context.Context, name string, pipe io.Reader, o Impo
 	defer cancel()
 	o.following, o.skipsByDefault = true, o.Overlap == ""
 	o.Overlap = cmp.Or(o.Overlap, OverlapSkip) // tail begins with lines that it has printed before
+	f := &follower{input: input{ImportOptions: &o, name: name}, importer: &importer{Ledger: l}}
 	records := make(chan logfile.Record)
 	var ended error // valid once records is closed
 	// Goroutine: reads the pipe, which nothing can interrupt. It ends with the pipe, or at the next record after Follow.
 	go func() {
 		defer close(records)
-		for record, err := range o.records(pipe) {
+		for record, err := range f.records(pipe) {
 			ended = err
 			if err != nil {
 				return
@@ -42,7 +43,6 @@ func (l *Ledger) Follow(ctx context.Context, name string, pipe io.Reader, o Impo
 			}
 		}
 	}()
-	f := &follower{input: input{ImportOptions: &o, name: name}, importer: &importer{Ledger: l}}
 	err := f.takeAll(ctx, records)
 	if err == nil {
 		err = f.ended(ended)
@@ -172,7 +172,7 @@ func (f *follower) withoutOwn(ctx context.Context, entries []sourceEntry) ([]sou
 		return nil, changed(f.own.line, f.had)
 	}
 	if f.own.after == f.had && len(entries) < count {
-		err := f.checkWriter(ctx, &f.input, f.own, false)
+		err := f.checkWriter(ctx, &f.input, f.source, f.own)
 		if err != nil {
 			return nil, err
 		}
@@ -226,7 +226,7 @@ func (f *follower) withoutOverlap(ctx context.Context, entries []sourceEntry) (_
 		return entries, nil
 	}
 	if inHead > 0 {
-		err = f.checkWriter(ctx, &f.input, entries[inHead-1], false)
+		err = f.checkWriter(ctx, &f.input, f.rest.head.source, entries[inHead-1])
 	}
 	if err != nil {
 		return nil, err

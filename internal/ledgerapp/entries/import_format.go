@@ -104,9 +104,9 @@ func (o *ImportOptions) parseEntry(text []byte) (wire.Entry, error) {
 }
 
 // badLine returns the error for a record. If it is the first one, the format is the likely cause.
-func (o *ImportOptions) badLine(r logfile.Record, cause error, first bool) error {
+func (in *input) badLine(r logfile.Record, cause error, first bool) error {
 	err := LineError{r.Line, cause}
-	wantsJSON := o.jsonLines()
+	wantsJSON := in.jsonLines()
 	switch {
 	case errors.Is(cause, errOtherCollection):
 		return hint.Add(err, "leave out --collection to keep the collection of each line, or remove collectionId from the lines")
@@ -114,9 +114,9 @@ func (o *ImportOptions) badLine(r logfile.Record, cause error, first bool) error
 		return hint.Add(err, encodingHint+". "+rejectsHint)
 	case first && wantsJSON && arrayStart.Match(bytes.TrimPrefix(r.Raw, []byte("\uFEFF"))):
 		return hint.Add(err, "--format json-array makes an entry of each element of an array")
-	case o.wholeFiles() && (r.CutOff || first && bytes.HasPrefix(r.Raw, []byte{0})):
+	case in.wholeFiles() && (r.CutOff || first && bytes.HasPrefix(r.Raw, []byte{0})):
 		return hint.Add(err, logHint)
-	case r.CutOff && !o.Finished:
+	case r.CutOff && !in.Finished && !in.rotated:
 		return hint.Add(err, growsHint+". "+rejectsHint)
 	case first && wantsJSON && r.Fault == nil && !json.Valid(r.Text):
 		return hint.Add(err, formatsHint+". "+rejectsHint)

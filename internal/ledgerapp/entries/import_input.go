@@ -15,15 +15,17 @@ import (
 // input turns the records of a file or pipe into entries, and notes what the user must be told.
 type input struct {
 	*ImportOptions
-	name string // for messages
+	name    string // for messages
+	rotated bool   // its log grows, but in a later file
 
 	end        wire.Source // after all entries that were admitted
+	lineEnded  wire.Source // after those that have a line end
 	badInRow   int         // bad records since the last entry
 	rejected   uint64
 	unfinished *logfile.UnfinishedError
 	exported   bool // a line has a transaction ID
 	attributed bool // a line has a writer
-	disputed   bool // another run can have made other entries of its lines
+	converted  bool // a line is in the code page
 }
 
 // parsed is a record with its entry, or with the reason why it has none.
@@ -52,16 +54,17 @@ func chain(at wire.Source, entries []sourceEntry) wire.Source {
 }
 
 // records yields the records of r. Nobody adds to a line of a gzip file that is whole.
-func (o *ImportOptions) records(r io.Reader) iter.Seq2[logfile.Record, error] {
+func (in *input) records(r io.Reader) iter.Seq2[logfile.Record, error] {
 	text, compressed, err := logfile.Unpack(r)
-	if err == nil && !o.wholeFiles() {
+	if err == nil && !in.wholeFiles() {
 		err = logfile.SkipNULs(text)
 	}
 	if err != nil {
 		return func(yield func(logfile.Record, error) bool) { yield(logfile.Record{}, err) }
 	}
-	page, _ := logfile.FindCodePage(o.Encoding) // Check has reported a wrong name
-	return logfile.Records(text, logfile.Options{Format: formats[o.Format], Finished: !o.grows() || compressed, CodePage: page, Table: o.Table})
+	page, _ := logfile.FindCodePage(in.Encoding) // Check has reported a wrong name
+	finished := !in.grows() || in.rotated || compressed
+	return logfile.Records(text, logfile.Options{Format: formats[in.Format], Finished: finished, CodePage: page, Table: in.Table})
 }
 
 // recordBatch is a limited number of records.
@@ -95,11 +98,14 @@ func (in *input) admit(records []logfile.Record) ([]sourceEntry, error) {
 		if p.Warning != "" {
 			in.warn("%s", p.Warning)
 		}
-		in.disputed = in.disputed || p.Disputed || p.Converted
+		in.converted = in.converted || p.Converted
 		switch {
 		case p.err == nil:
 			entries = append(entries, sourceEntry{Entry: p.entry, line: p.Line})
 			in.end = chain(in.end, entries[len(entries)-1:])
+			if !p.Unended {
+				in.lineEnded = in.end
+			}
 			in.badInRow = 0
 			in.exported = in.exported || p.entry.TransactionID != ""
 			in.attributed = in.attributed || p.entry.Writer != ""
@@ -151,10 +157,10 @@ func (in *input) ended(err error) error {
 		return hint.Add(err, "if it is whole, pass --finished")
 	case ok && in.wholeFiles():
 		return hint.Add(err, logHint)
-	case ok && in.grows():
+	case ok && in.grows() && (!in.rotated || errors.Is(err, logfile.ErrCutOff)): // a rotated file may be being compressed
 		in.unfinished = unfinished
 		return nil
-	case ok && !in.Finished:
+	case ok && !in.Finished && !in.rotated:
 		return hint.Add(err, growsHint)
 	case errors.Is(err, logfile.ErrNotUTF8):
 		return hint.Add(err, encodingHint)

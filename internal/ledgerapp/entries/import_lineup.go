@@ -40,7 +40,8 @@ func (g *rotatedLog) fits(way lineUp, files []*namedFile) bool {
 			return false
 		}
 		// A program can write to its file after the rotation. But a few equal lines do not show that it has.
-		grownLate := i < len(way)-1 && source.state != f.end && source != f.earlier
+		// A last line that has waited for its line end is no such write.
+		grownLate := i < len(way)-1 && source.state != f.end && source.state != f.lineEnded && source != f.earlier
 		if grownLate && f.different(source.state) < runMax {
 			return false
 		}

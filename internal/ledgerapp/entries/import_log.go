@@ -212,17 +212,10 @@ func (g *rotatedLog) describe(ctx context.Context, file *importFile, taken map[s
 	if earlier.name == "" {
 		return f, nil
 	}
-	if f.Source == "" { // all users share these names
-		im, err := g.openSource(ctx, earlier.name)
-		if err != nil {
-			return nil, err
-		}
-		by, err := im.writerOf(ctx, f.starts[earlier.state].Entry, f.Lookback)
-		if err != nil || by == byOthers {
+	if f.Source == "" { // all users share these names. With a Source, checkWriter refuses another user
+		writer, err := g.otherWriter(ctx, &f.input, earlier.name, f.starts[earlier.state])
+		if err != nil || writer != "" {
 			return f, err
-		}
-		if by == byUnknown {
-			f.warn("it continues an import without --overlap keep, which is too old to tell whose it was. If it was another host's, pass --source with this host's name")
 		}
 	}
 	f.earlier = earlier

@@ -268,3 +268,43 @@ func TestSeededRotationsLoseNoLine(t *testing.T) {
 		}
 	}
 }
+
+func TestLastLineOfARotatedFileIsStoredOnce(t *testing.T) {
+	ann := newMockLedger(t).user("ann")
+	// A run has the texts of the log's files, with a space for each line end.
+	for name, c := range map[string]struct {
+		runs [][]string
+		want string
+	}{
+		"the program has gone on":        {[][]string{{"a b", "c d"}}, "a b c"},
+		"the new file is empty":          {[][]string{{"a b", ""}}, "a"},
+		"the program ends the line late": {[][]string{{"a b", ""}, {"a bc ", "d "}}, "a bc d"},
+		"the line has waited":            {[][]string{{"a b"}, {"a b", ""}, {"a b", "c "}, {"a b", "c d "}}, "a b c d"},
+		"an empty file between":          {[][]string{{"a b", "", "c "}}, "a b c"},
+		"the log went on without it":     {[][]string{{"a ", "c "}, {"a b", "c d "}}, "a c b d"},
+	} {
+		for _, o := range []ImportOptions{{Overlap: OverlapKeep}, {Source: "log"}} {
+			u := ann.in(name + o.Source)
+			for _, texts := range c.runs {
+				var files []ImportFile
+				for _, text := range texts {
+					files = append(files, fileWith("log", []byte(strings.ReplaceAll(text, " ", "\n")), time.Time{}))
+				}
+				testkit.NoError(t, u.run(o, 0, files...))
+			}
+			got, _ := u.stored()
+			if strings.Join(got, " ") != c.want {
+				t.Errorf("%s: got %q, want %s", u.collection, got, c.want)
+			}
+		}
+	}
+}
+
+func TestHalfMadeCopyOfALogGivesNoPartOfALine(t *testing.T) {
+	u := newMockLedger(t).user("ann").in("c")
+	err := u.run(ImportOptions{Overlap: OverlapKeep}, 0, fileWith("log.1", []byte("a\nb"), time.Time{}), fileWith("log", []byte("a\nbc\n"), time.Time{}))
+	got, _ := u.stored()
+	if err != nil || slices.Contains(got, "b") {
+		t.Errorf("got %q and %v", got, err)
+	}
+}

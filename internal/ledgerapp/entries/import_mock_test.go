@@ -33,12 +33,13 @@ type mockLedger struct {
 	now        time.Time
 	entries    []wire.Entry
 	sources    map[string]wire.Source
-	beforeKill int // the number of entries after which kill is called
+	writers    map[string]string // of the sources. If it is nil, the ledger is of 0.6.0
+	beforeKill int               // the number of entries after which kill is called
 	kill       func()
 }
 
 func newMockLedger(t *testing.T) *mockLedger {
-	m := &mockLedger{t: t, service: fakeledger.New(), now: time.Unix(1e9, 0), sources: map[string]wire.Source{}}
+	m := &mockLedger{t: t, service: fakeledger.New(), now: time.Unix(1e9, 0), sources: map[string]wire.Source{}, writers: map[string]string{}}
 	server := httptest.NewUnstartedServer(m)
 	server.TLS = &tls.Config{MinVersion: tls.VersionTLS12, Certificates: []tls.Certificate{m.service.ID.Node}}
 	server.Config.ErrorLog = log.New(io.Discard, "", 0) // killed importers leave their handshakes
@@ -57,7 +58,8 @@ func (m *mockLedger) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	case "GET /app/ledger":
 		body = wire.About{LedgerType: wire.Private, Caller: wire.User{UserID: user}}
 	case "GET /app/sources":
-		body = m.sources[r.URL.Query().Get("source")]
+		source := r.URL.Query().Get("source")
+		body = wire.SourceState{Source: m.sources[source], Writer: m.writers[source]}
 	case "GET /app/transactions":
 		if r.URL.Query().Get("toTransactionId") == "0.0" {
 			http.Error(w, `{"error":{"code":"InvalidTransactionId","message":"It is not a transaction ID."}}`, http.StatusBadRequest)
@@ -93,6 +95,9 @@ func (m *mockLedger) write(w http.ResponseWriter, r *http.Request, user string) 
 		source = source.After(row.Entry)
 	}
 	m.sources[query.Get("source")] = source
+	if m.writers != nil {
+		m.writers[query.Get("source")] = user
+	}
 	m.entries = append(m.entries, e)
 	m.beforeKill--
 	if m.beforeKill == 0 {

@@ -201,3 +201,24 @@ func TestDeclinedPreviewOfAPipeStoresNothing(t *testing.T) {
 		t.Errorf("got %q and %v", got, err)
 	}
 }
+
+func TestTableIsNotStoredAgainWithOtherOptions(t *testing.T) {
+	ann := newMockLedger(t).user("ann")
+	const text = "who,paid\nann,5\nbob,7\n"
+	for _, other := range []logfile.Table{{Columns: []string{"a", "b"}}, {HeaderLine: 1, Columns: []string{"a", "b"}}, {HeaderLine: 2}, {HeaderLine: 1, Separator: ";"}} {
+		for _, o := range []ImportOptions{{}, {Source: "log"}, {Overlap: OverlapKeep}} {
+			for _, order := range [][2]logfile.Table{{other, {}}, {{}, other}} {
+				u := ann.in(fmt.Sprint(order, o.Source, o.Overlap))
+				o.Format, o.Table = FormatCSV, order[0]
+				testkit.NoError(t, u.importText(o, text))
+				want, _ := u.stored()
+				o.Table = order[1]
+				err := u.importText(o, text)
+				got, _ := u.stored()
+				if !strings.Contains(fmt.Sprint(err), "may have imported it already") || !slices.Equal(got, want) {
+					t.Errorf("%s: got %q and %v, want a refusal", u.collection, got, err)
+				}
+			}
+		}
+	}
+}

@@ -10,18 +10,9 @@ import (
 	"synod/internal/ledgerapp/wire"
 )
 
-// authorship says who has written the lines that a file shares with the ledger. A source does not record that.
-type authorship int
-
-const (
-	byUnknown authorship = iota
-	byCaller
-	byOthers
-)
-
 // isOwn also holds for the entries of 0.3.0, which name no writer.
-func (l *Ledger) isOwn(e wire.Entry) bool {
-	return e.Writer == "" || slices.Contains(l.ownIDs(), wire.SpellUserID(e.Writer))
+func (l *Ledger) isOwn(writer string) bool {
+	return writer == "" || slices.Contains(l.ownIDs(), wire.SpellUserID(writer))
 }
 
 // ownIDs returns the caller's present ID, and then its earlier ones.
@@ -29,49 +20,56 @@ func (l *Ledger) ownIDs() []string {
 	return append([]string{wire.SpellUserID(l.about.Caller.UserID)}, l.EarlierIDs...)
 }
 
-// writerOf looks for a line among the newest ones.
-func (im *importer) writerOf(ctx context.Context, line wire.Entry, most int) (by authorship, _ error) {
-	want := fingerprintOf(line)
-	err := im.newestLines(ctx, line.CollectionID, most, func(e wire.Entry, _ int) bool {
-		switch {
-		case fingerprintOf(e) != want:
-		case im.isOwn(e):
-			by = byCaller
-		default:
-			by = byOthers
-		}
-		return by != byCaller
-	})
-	return by, err
+// otherWriter returns the user who has written the lines up to last that an input shares with a source, or nothing
+// if that was the caller. Where the source does not name a writer, it searches the collection for the last line.
+func (l *Ledger) otherWriter(ctx context.Context, in *input, source string, last sourceEntry) (string, error) {
+	im, err := l.openSource(ctx, source)
+	if err != nil {
+		return "", err
+	}
+	writer, found := im.writer, im.writer != ""
+	if !found {
+		want := fingerprintOf(last.Entry)
+		err = im.newestLines(ctx, last.CollectionID, in.wholeSearch(), func(e wire.Entry, _ int) bool {
+			if fingerprintOf(e) == want {
+				writer, found = e.Writer, true
+			}
+			return !found || !l.isOwn(writer)
+		})
+	}
+	if err == nil && !found {
+		in.warn("it continues an import that is too old to tell whose it was. If it was another host's, pass --overlap keep and a new --source")
+	}
+	if l.isOwn(writer) {
+		return "", err
+	}
+	return writer, err
 }
 
 // checkWriter refuses to skip an input's lines up to last, if another user has written these. They may be the same
-// events, or equal ones of another host. whole says that the input has no other lines.
-func (im *importer) checkWriter(ctx context.Context, in *input, last sourceEntry, whole bool) error {
-	if in.Source != "" || in.exported || in.Overlap == OverlapKeep || in.Overlap == OverlapSkip && !in.skipsByDefault {
+// events, or equal ones of another host.
+func (l *Ledger) checkWriter(ctx context.Context, in *input, source string, last sourceEntry) error {
+	ownLog := in.Overlap == OverlapKeep && in.Source == ""
+	if ownLog || in.exported || in.Overlap == OverlapSkip && !in.skipsByDefault {
 		return nil
 	}
-	want := fingerprintOf(last.Entry)
-	var own, others, ownLine, othersLine bool
-	err := im.newestLines(ctx, last.CollectionID, in.Lookback, func(e wire.Entry, place int) bool {
-		isOwn, isLine := im.isOwn(e), fingerprintOf(e) == want
-		own, ownLine = own || isOwn, isOwn && isLine
-		others, othersLine = others || !isOwn, othersLine || (!isOwn && isLine)
-		// A job names many old files in each run, so their search ends early where the user writes alone.
-		return !ownLine && (others || !whole || -place < wire.PageMax-1)
-	})
-	if err != nil || ownLine || !othersLine && (own || !others) {
+	writer, err := l.otherWriter(ctx, in, source, last)
+	if err != nil || writer == "" {
 		return err
 	}
+	apart := "--overlap keep, which stores the lines of each user"
+	if in.Source != "" {
+		apart = "--overlap keep and a --source of your own"
+	}
 	return hint.Add(fmt.Errorf("the ledger has its lines up to line %d, but from another user", last.line),
-		"if these are other events, pass --overlap keep, which stores the lines of each user. If they are the same, pass --overlap skip")
+		fmt.Sprintf("if these are other events, pass %s. To continue that user's import, pass --earlier-user %s", apart, hint.Quote(writer)))
 }
 
 // lastWrite returns the end of the second in which the caller has last written, or zero if that is not known.
 func (im *importer) lastWrite(ctx context.Context, collection string, most int) (at time.Time, _ error) {
 	err := im.newestLines(ctx, collection, most, func(e wire.Entry, _ int) bool {
 		written, err := time.Parse(time.RFC3339, e.Time)
-		if err == nil && im.isOwn(e) {
+		if err == nil && im.isOwn(e.Writer) {
 			at = written.Add(time.Second)
 		}
 		return at.IsZero()

@@ -34,7 +34,7 @@ type Ledger struct {
 	timeout time.Duration
 	about   wire.About
 
-	// EarlierIDs are those that the caller had before its certificate was renewed, the newest first.
+	// EarlierIDs are those that the caller had before its certificate was renewed or replaced, the newest first.
 	// An import continues what they have written.
 	EarlierIDs []string
 }

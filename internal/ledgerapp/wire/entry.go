@@ -176,6 +176,12 @@ type Source struct {
 	Sequence uint64 `json:"sequence"` // the number of entries
 }
 
+// SourceState is the response to GET /sources.
+type SourceState struct {
+	Source
+	Writer string `json:"writer,omitempty"` // of the last entry. Releases up to 0.6.0 have not recorded it
+}
+
 // After returns the source with one more entry.
 func (s Source) After(e Entry) Source {
 	text := AppendFields(nil, s.Digest, e.CollectionID, e.Contents)

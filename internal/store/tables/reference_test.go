@@ -58,6 +58,7 @@ const addedTables = "\n## Tables of the managed constitution and of ledgers\n\n"
 	"| `private:synod.record` | the record of the newest entry. Earlier records are only in the ledger's files |\n" +
 	"| `private:synod.tags` | the tags that each collection uses |\n" +
 	"| `private:synod.sources` | the state of each source of entries |\n" +
+	"| `private:synod.source_writers` | the user who has last written each source |\n" +
 	"| `public:confidentialledger.ended_keys` | the keys that administrators have ended, as in `public:ccf.gov.synod.ended_keys` |\n" +
 	"| `private:synod.roles_given` | when a user got its roles, if one of them was deleted since |\n" +
 	"| `private:synod.validity` | the dates of each user's certificate or token, and the certificate's key |\n"

@@ -52,7 +52,7 @@ func (t *table) next() (Record, error) {
 	more := t.has(1)
 	if t.sawEmpty {
 		t.sawEmpty = false
-		return Record{Fault: ErrEmptyRow, Disputed: true}, nil
+		return Record{Fault: ErrEmptyRow}, nil
 	}
 	if !more {
 		return Record{}, t.end
@@ -135,8 +135,11 @@ func (t *table) entry(r Record) Record {
 	row := r.Text
 	r.Text = nil
 	r.Warning, h.warning = h.warning, ""
-	r.Disputed = h.disputed || bytes.Contains(row, []byte("\r\n")) // release 0.4.0 made LF of it
 	if r.Fault != nil {
+		return r
+	}
+	if h.fenced && string(row) == fence {
+		r.Fault = ErrEmptyRow
 		return r
 	}
 	values := cells(row, t.quoting)
@@ -149,7 +152,6 @@ func (t *table) entry(r Record) Record {
 	}
 	switch {
 	case r.Fault != nil:
-		r.Disputed = true // release 0.4.0 repaired some
 	case len(values) == len(h.keys):
 		r.Text = object(h.keys, values)
 	case len(h.keys) == 1:

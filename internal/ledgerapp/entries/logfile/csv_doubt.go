@@ -2,20 +2,23 @@ package logfile
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
+	"io"
 	"regexp"
 	"slices"
 	"strings"
 )
 
 // This file has the signs that a row is not the header that it seems to be. Its names would be in each entry for good,
-// so a sign refuses the file. Table.HeaderLine and Table.Columns leave no doubt.
+// so a sign refuses the file, and so does the lack of any sign that the row is the header. Table.HeaderLine and Table.Columns leave no doubt.
 
 var (
 	// data matches a number, an amount, a date, a time, an address of mail, a URL, a UUID, true and false.
 	data = regexp.MustCompile(`^[-+(]?(\p{Sc}\s*|[A-Z]{3} )?[-+]?[.,]?\d[-+\d.,:/'’\pZ)eETZ%]*(\p{Sc}|[A-Z]{3})?$` +
 		`|^(\d\d?[-. ]+\pL{3,9}|\pL{3} \d\d?)[-., ]+\d{2,4}\b|^\S+@\S+\.\S+$|^\w+://` +
 		`|^\d{1,4}[-./]\d\d?[-./]\d{1,4}\b|^\d\d?:\d\d\b|(?i:^[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12}$|^(true|false)$)`)
+	absent = regexp.MustCompile(`(?i)^(n/?a|null|nil|none|nan|unknown|[-?]*)$`) // where a row of data has no value
 	year   = regexp.MustCompile(`^(19|20)\d\d$`)
 	digits = regexp.MustCompile(`\d+`)
 	unit   = regexp.MustCompile(`^(\(\D.*\)|\[[^\d"{[].*\])?$`)
@@ -66,13 +69,14 @@ func (t *table) checkTitle(header int, separator string) error {
 	if hasData(names) {
 		return t.misfit()
 	}
-	aboveData := slices.ContainsFunc(valuesOf(t.ahead[header+1], separator), isData)
+	apart := t.isSetApart(header)
 	for _, r := range t.ahead[:header] {
 		values := valuesOf(r, separator)
-		// One name above "Smith, John" is the header of one column.
-		caption := isCaption(values) && (len(values) > 2 || aboveData || t.isSetApart(header))
-		narrower := aboveData && len(values) < countFilled(names)
-		if !caption && !narrower {
+		padded := len(values) > 1 && isCaption(values)
+		// Several names, with any separator, can be a header above a bad row.
+		single := isCaption(valuesOf(r, t.quoting.separators))
+		narrower := len(values) < countFilled(names)
+		if !padded && !single && (!narrower || !apart) {
 			return eitherIsHeader(r.Line, t.ahead[header].Line)
 		}
 	}
@@ -94,15 +98,41 @@ func (t *table) checkHeader(separator string) error {
 				"Otherwise name the header's line with --header-line", i+1)
 		}
 	}
-	if first == nil || hasData(first) {
+	units := countFilled(first) > 1 && !slices.ContainsFunc(first, func(value string) bool { return !unit.MatchString(value) })
+	switch {
+	case units:
+		return eitherIsHeader(h.line, t.ahead[1].Line)
+	case t.namesData(separator):
+		return nil
+	case first == nil && !errors.Is(t.end, io.EOF):
+		return t.end
+	case first == nil && !t.finished: // the rows are still to come
 		return nil
 	}
-	units := countFilled(first) > 1 && !slices.ContainsFunc(first, func(value string) bool { return !unit.MatchString(value) })
-	sentence := t.quoting.spaced && !isSpaced(t.ahead[1].Raw, separator)
-	if units || countFilled(first) == len(h.names) && (sentence || t.isSetApart(1)) {
-		return eitherIsHeader(h.line, t.ahead[1].Line)
+	return formatError(h.line, "it may be the header, a title or a row of data, because no number or date follows below it: "+
+		"name the header's line with --header-line. If the file has no header, name the columns with --columns")
+}
+
+// namesData reports whether a name of the header is above a column whose first value is data. Nothing else tells a
+// header from a row of words. It reads on only below empty cells, so that a pipe is not held back.
+func (t *table) namesData(separator string) bool {
+	open := map[int]bool{} // the columns that have a name, and no value yet
+	for i, name := range t.header.names {
+		if !absent.MatchString(name) {
+			open[i] = true
+		}
 	}
-	return nil
+	for row := 1; len(open) > 0 && row <= titleMax && t.has(row+1); row++ {
+		for i, value := range valuesOf(t.ahead[row], separator) {
+			if open[i] && isData(value) {
+				return true
+			}
+			if !absent.MatchString(value) {
+				delete(open, i)
+			}
+		}
+	}
+	return false
 }
 
 // checkRow looks for the real header among the first rows. It waits for no later row, so that a pipe is not held back.

@@ -19,6 +19,7 @@ const (
 	separators = ",;\t|"
 	headerMax  = 1 << 20 // bytes. Each row repeats the header, so no row of a longer one fits into an entry
 	titleMax   = 10      // rows
+	fence      = "```"   // of Markdown
 )
 
 // Table has what the user has said about a file of CSV. The file itself must show the rest.
@@ -29,12 +30,12 @@ type Table struct {
 }
 
 type header struct {
-	text     []byte // nil with Table.Columns
-	line     int
-	names    []string // as in the file, so some can be empty
-	keys     []string
-	disputed bool   // see Record
-	warning  string // for the first row
+	text    []byte // nil with Table.Columns
+	line    int
+	names   []string // as in the file, so some can be empty
+	keys    []string
+	fenced  bool   // the table was copied with its code fence
+	warning string // for the first row
 
 	rows  int      // that checkRow has seen
 	first []string // the values of the first of them
@@ -66,8 +67,8 @@ func (t *table) readHeader() error {
 	if title > 0 {
 		t.header.warning = fmt.Sprintf("the header is in line %d, and the title above it is left out", t.ahead[title].Line)
 	}
+	t.header.fenced = title > 0 && bytes.HasPrefix(t.ahead[title-1].Text, []byte(fence))
 	t.ahead = t.ahead[title:]
-	t.header.disputed = title > 0 || t.HeaderLine > 1 || t.Separator != ""
 	return t.useHeader()
 }
 
@@ -161,7 +162,6 @@ func (t *table) useHeader() error {
 	h.text, h.line = r.Text, r.Line
 	// A name is no data, and each entry repeats it, so it does not depend on how the file was saved.
 	h.names = cells(bytes.ReplaceAll(r.Text, []byte("\r\n"), []byte("\n")), q)
-	h.disputed = h.disputed || len(counts) > 1 || separator == "|" || !slices.Equal(h.names, cells(r.Text, quoting{separators: separator}))
 	if len(h.names) > 1 { // checkRow must see each separator below a single name
 		t.quoting.separators = separator
 	}
@@ -199,7 +199,6 @@ func (t *table) useColumns() (err error) {
 		return formatError(r.Line, "it does not have as many cells as --columns has names, which is %d: check the names, or pass --separator", len(t.Columns))
 	}
 	t.quoting = quoting{separators: cmp.Or(fits, t.quoting.separators)[:1]}
-	t.header.disputed = true
 	t.header.keys, err = keysOf(t.Columns)
 	return err
 }

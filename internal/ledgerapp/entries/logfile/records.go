@@ -40,12 +40,11 @@ type Record struct {
 	Text      []byte // in UTF-8
 	Raw       []byte // as in the file, but converted from UTF-16
 	Truncated bool   // Raw has only the first RecordMax bytes
+	Unended   bool   // it has no line end
 	CutOff    bool   // the text ends within this line of JSON
 	Fault     error  // if not nil, the record is bad, and has no Text
 	Warning   string // what the user must be told, with its line
 	Converted bool   // from the code page
-	// Disputed marks a row of CSV of which an earlier release, or a run with other options, can have made another Text.
-	Disputed bool
 }
 
 // Options say how a text is read.
@@ -112,6 +111,7 @@ func (s *scanner) collect(cut func(part []byte) int, count func(part []byte)) (e
 	for !ended {
 		_, err := s.in.Peek(1)
 		if errors.Is(err, io.EOF) && len(s.record.Raw) > 0 {
+			s.record.Unended = true
 			return false, nil
 		}
 		if err != nil {
