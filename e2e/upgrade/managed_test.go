@@ -114,7 +114,7 @@ func (s *managedService) changeRelease(bin string) {
 	change := s.parties.Start(s.t, os.Interrupt, harness.Bin("synod"), "upgrade", "start", "bank", name)
 	var open []string
 	testkit.Eventually(s.t, patience, "the operator's proposal", func() bool {
-		open = regexp.MustCompile(`(?m)^([0-9a-f]+) +Open`).FindStringSubmatch(s.run(present, "proposal", "list"))
+		open = regexp.MustCompile(`(?m)^([0-9a-f]+) +Open`).FindStringSubmatch(s.run(present, "proposal", "list", "--state", "open"))
 		return open != nil
 	})
 	s.run(present, "proposal", "vote", open[1], "--as", "member0")

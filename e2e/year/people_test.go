@@ -108,7 +108,7 @@ func (w *world) peopleAct() {
 }
 
 func (w *world) approveRelease() error {
-	list, err := w.try(w.present()[0], "proposal", "list", "--policy", trustFile)
+	list, err := w.try(w.present()[0], "proposal", "list", "--state", "open", "--policy", trustFile)
 	for _, open := range regexp.MustCompile(`(?m)^([0-9a-f]+) +Open`).FindAllStringSubmatch(list, -1) {
 		err = w.vote("proposal", "vote", open[1])
 	}

@@ -199,7 +199,7 @@ func TestKeeperJudgesOffersThatFailItsCheck(t *testing.T) {
 	s.offer("c", "cut", "short")
 	s.until("has voted", "k0")
 	s.use(url, "A2")
-	s.run(0, "proposal list", "Open")
+	s.run(0, "proposal list --state open", "Open")
 }
 
 func TestKeeperCallsOnlyAboutTheLongestOffer(t *testing.T) {
@@ -295,7 +295,7 @@ func TestApproveComparesTheOffers(t *testing.T) {
 	s.run(1, approve+" --without-seat x", "no such seat")
 	s.run(command.ExitUndecided, approve+" --without-seat a", "Ledgers are missing from c")
 	s.run(0, "recovery status", "service: Recovering")
-	if strings.Contains(s.run(0, "proposal list -o json", "(?s).*")[0], `"Open"`) {
+	if strings.Contains(s.run(0, "proposal list --state open -o json", "(?s).*")[0], `"Open"`) {
 		t.Fatal("got an open proposal, want no vote for the shorter ledger")
 	}
 

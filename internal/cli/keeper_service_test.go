@@ -201,7 +201,7 @@ func (s *keptService) holdsBack(pattern string, dirs ...string) {
 	s.t.Helper()
 	s.until(pattern, dirs...)
 	s.run(0, "recovery status", "service: Recovering")
-	list := s.run(0, "proposal list -o json", "(?s).*")[0]
+	list := s.run(0, "proposal list --state open -o json", "(?s).*")[0]
 	if regexp.MustCompile(`"Open"`).MatchString(list) {
 		s.t.Fatalf("got %s, want no open proposal", list)
 	}

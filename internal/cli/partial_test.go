@@ -1,17 +1,24 @@
 package cli
 
 import (
+	"crypto/tls"
+	"crypto/x509"
 	"io"
 	"net/http"
+	"net/http/httputil"
+	"net/url"
 	"os"
 	"path/filepath"
 	"strings"
 	"sync/atomic"
 	"testing"
 
+	"synod/constitutions"
 	"synod/internal/cli/command"
 	"synod/internal/lab/testkit"
+	"synod/internal/lab/testkit/tier"
 	"synod/internal/managed/provision/provisiontest"
+	"synod/internal/node/tee"
 )
 
 func TestListOfHalfAResponseIsNoSuccess(t *testing.T) {
@@ -44,4 +51,59 @@ func TestListOfHalfAResponseIsNoSuccess(t *testing.T) {
 			}
 		})
 	}
+}
+
+// withholdHistory puts a relay before the node that passes on all but its history, and who is the primary. Later commands trust both.
+func (c *consortium) withholdHistory() {
+	service := testkit.Must(os.ReadFile(c.env["SYNOD_SERVICE_CERT"]))
+	roots := x509.NewCertPool()
+	roots.AppendCertsFromPEM(service)
+	transport := &http.Transport{TLSClientConfig: &tls.Config{RootCAs: roots, MinVersion: tls.VersionTLS12}}
+	c.t.Cleanup(transport.CloseIdleConnections)
+	relay := httputil.NewSingleHostReverseProxy(testkit.Must(url.Parse(c.env["SYNOD_URL"])))
+	relay.Transport = transport
+	address, certificate := provisiontest.NewNode(c.t, func(w http.ResponseWriter, r *http.Request) {
+		if r.URL.Path == "/node/changes" || r.URL.Path == "/node/consensus" {
+			http.Error(w, `{"error":{"code":"ResourceNotFound","message":"Unknown path."}}`, http.StatusNotFound)
+			return
+		}
+		relay.ServeHTTP(w, r)
+	})
+	c.must(os.WriteFile("both.pem", append([]byte(certificate), service...), 0o600))
+	c.env["SYNOD_URL"], c.env["SYNOD_SERVICE_CERT"], c.env["XDG_STATE_HOME"] = "https://"+address, "both.pem", "relayed"
+}
+
+func TestListThatANodeLeavesIncompleteIsNoSuccess(t *testing.T) {
+	tier.Check(t)
+	t.Chdir(t.TempDir())
+	c := &consortium{t: t, env: map[string]string{"XDG_STATE_HOME": "state"}}
+	c.newShareHolder("m")
+	c.must(os.WriteFile("constitution.js", []byte(constitutions.Seats()), 0o600))
+	c.node("node", `"type": "Start", "start": {"constitution_files": ["constitution.js"],
+  "members": [{"certificate_file": "m_cert.pem", "encryption_public_key_file": "m_enc_pubk.pem"}]}`, tee.Virtual())
+	c.run(0, "member activate --as m", "")
+	c.must(os.MkdirAll("app/src", 0o700))
+	c.must(os.WriteFile("app/app.json", []byte(`{"endpoints":{"/":{"get":{"js_module":"a.js","js_function":"f","mode":"readonly",
+  "forwarding_required":"sometimes","authn_policies":["no_auth"]}}}}`), 0o600))
+	deploy := func(version string) {
+		c.must(os.WriteFile("app/src/a.js", []byte("export const f = () => ({ body: '"+version+"' })"), 0o600))
+		c.run(0, "app deploy app --as m", "")
+	}
+	deploy("one")
+	deploy("two")
+	c.run(0, "ledger download copy --as m", "")
+	deploy("three")
+	deploy("two")
+	c.run(0, "member keygen --enc-key=false --curve secp256r1 --name host", "")
+	c.run(0, "seat add bank --host host_cert.pem --as m", "")
+	c.run(0, "seat list", "bank +empty")
+
+	c.withholdHistory()
+	c.run(1, "seat list", "(?s)bank .*the states of the seats are unknown")
+	c.run(1, "seat show bank", "(?s)seat +bank.*the states of the seats are unknown")
+	first := c.run(1, "app rollback --ledger copy --list", `(?s)\n(2\.\d+) .*deployments after .* may be missing`)[1]
+	c.run(1, "app rollback --ledger copy --out previous.json", "deployments after .* may be missing")
+	c.run(0, "app rollback --ledger copy --out first.json --to "+first, "wrote first.json")
+	c.run(1, "proposal list", "older closed proposals may be missing")
+	c.run(0, "proposal list --state open", "")
 }

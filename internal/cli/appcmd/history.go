@@ -33,6 +33,7 @@ type history struct {
 
 // deployments reads the deployments from a service's ledger files, up to the last signature of the trusted
 // service, and the later ones from a node. It fails unless they include the current application.
+// If they do, but others may be missing, it returns them with an error.
 func deployments(ctx context.Context, env *command.Env, n *command.Conn, paths []string) ([]*deployment, error) {
 	if !n.Given() {
 		return nil, client.ErrNoServiceCertificate
@@ -68,11 +69,12 @@ func deployments(ctx context.Context, env *command.Env, n *command.Conn, paths [
 			"add newer ledger files with --ledger, or run synod ledger download again")
 	}
 	command.NoteLedger(env, result)
-	if err != nil {
-		_, _ = fmt.Fprintf(env.Stderr, "note: deployments after %s may be missing, because the node has not told them: %s\n", result.Good, err)
-	}
 	if len(h.past) > inFiles {
 		_, _ = fmt.Fprintf(env.Stderr, "note: the files are signed up to %s. Later deployments are reported by the node and not verified, as for synod app diff\n", result.Good)
+	}
+	if err != nil {
+		return h.past, hint.Add(fmt.Errorf("deployments after %s may be missing, because the node has not told them: %s", result.Good, err.Error()),
+			"add newer ledger files with --ledger, or run synod ledger download again. To go back without them, name the transaction with --to")
 	}
 	return h.past, nil
 }

@@ -58,11 +58,13 @@ synod proposal submit.`,
 			return command.Usagef(cmd, "name the service's ledger files with --ledger")
 		}
 		past, err := deployments(cmd.Context(), env, n, *dirs)
-		if err != nil {
+		switch {
+		case err != nil && len(past) == 0:
 			return err
-		}
-		if *list {
-			return printDeployments(p, past)
+		case *list:
+			return cmp.Or(printDeployments(p, past), err)
+		case err != nil && *to == "": // the previous application may be a missing one
+			return err
 		}
 		if byDigest {
 			want, err = deployedAt(cmd, past, *to)

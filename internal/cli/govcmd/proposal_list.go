@@ -3,6 +3,7 @@ package govcmd
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"slices"
 	"strconv"
 	"strings"
@@ -11,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"synod/client"
+	"synod/internal/base/hint"
 	"synod/internal/base/reason"
 	"synod/internal/cli/command"
 	"synod/internal/consortium/tally"
@@ -39,7 +41,8 @@ is what its proposer wrote. CREATED is the time that the proposer signed, in UTC
 
 A service removes closed proposals whenever it decides another. These are read
 from its history, except those that have passed without a vote. If the node
-cannot send all of its history, a note says so.`,
+cannot send all of its history, the command prints what it has, and fails.
+--state open needs no history.`,
 		Example: "  synod proposal list\n  synod proposal list --state open --service-cert service_cert.pem",
 		Args:    command.Args(cobra.NoArgs),
 	}
@@ -56,14 +59,16 @@ cannot send all of its history, a note says so.`,
 		if wanted != "open" {
 			list, err = addEnded(ctx, cl, list, wanted)
 		}
+		var partial error
 		if err != nil {
-			c.PrintErrf("note: older closed proposals may be missing, because %s\nhint: %s\n", err, inTheLedger)
+			partial = hint.Add(fmt.Errorf("older closed proposals may be missing, because %s", err.Error()), "--state open lists all open ones. Otherwise, "+inTheLedger)
 		}
 		if !p.WantsJSON() { // JSON keeps the service's order
 			slices.SortStableFunc(list, func(a, b listedProposal) int { return b.CreatedAt.Compare(a.CreatedAt) })
 		}
 		header := []string{"proposal", "state", "ballots", "proposer", "created", "change", "title", "votes"}
-		return command.PrintList(p, list, header, func(prop listedProposal) []string { return prop.row(env.Interactive()) })
+		err = command.PrintList(p, list, header, func(prop listedProposal) []string { return prop.row(env.Interactive()) })
+		return cmp.Or(err, partial)
 	})
 }
 

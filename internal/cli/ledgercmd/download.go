@@ -64,7 +64,7 @@ enabled_operator_features.`,
 	p, n := command.NewPrinter(env, c), command.NewConn(env, c)
 	n.NoTimeout(c)
 	as := c.Flags().String("as", "", "use the client certificate NAME_cert.pem with NAME_privk.pem")
-	from := c.Flags().Uint64("from", 1, "first entry, if the directory is empty")
+	from := c.Flags().Uint64("from", 1, "first entry that the copy must have")
 	check := verdict.AddExtentFlags(env, c)
 	c.RunE = func(cmd *cobra.Command, a []string) error {
 		err := check.Prepare()
@@ -135,8 +135,8 @@ enabled_operator_features.`,
 		if first > 1 {
 			state = fmt.Sprintf("lacks entries 1 to %d, and is verified from %d", first-1, first)
 		}
-		mayBeginLater := cmd.Flags().Changed("from") || !r.After.IsZero()
-		err = cmp.Or(d.checkSame(), d.checkStart(first, mayBeginLater), d.checkEnd(r.Good, node.LedgerFirstSeqno))
+		wantedFirst := max(synod.SeqNo(*from), r.After.SeqNo+1) // a checkpoint stands for the entries up to it
+		err = cmp.Or(d.checkSame(), d.checkStart(first, wantedFirst), d.checkEnd(r.Good, node.LedgerFirstSeqno))
 		if err != nil {
 			return err
 		}
@@ -175,11 +175,11 @@ func (d *ledgerCopy) checkSame() error {
 		"the file is damaged or from a node's disk, or the service was rolled back. Move it out of the directory, and download again")
 }
 
-func (d *ledgerCopy) checkStart(first synod.SeqNo, mayBeginLater bool) error {
-	if first == 1 || mayBeginLater {
+func (d *ledgerCopy) checkStart(first, wanted synod.SeqNo) error {
+	if first <= wanted {
 		return nil
 	}
-	return hint.Add(fmt.Errorf("the copy is incomplete: %s lacks entries 1 to %d", d.dir, first-1),
+	return hint.Add(fmt.Errorf("the copy is incomplete: %s lacks entries %d to %d", d.dir, wanted, first-1),
 		fmt.Sprintf("put those files back, or download into a new directory. If you want only the later entries, pass --from %d", first))
 }
 

@@ -2,12 +2,14 @@ package ledgercmd
 
 import (
 	"context"
+	"errors"
 	"os"
 	"path/filepath"
 	"slices"
 
 	"github.com/spf13/cobra"
 
+	"synod/internal/base/hint"
 	"synod/internal/cli/command"
 	"synod/internal/verify/ledgercheck"
 	"synod/internal/verify/report"
@@ -26,6 +28,14 @@ type checkedEntry struct {
 	Trusted *string `json:"trusted"` // nil without a key, and for an unsigned entry
 
 	raw []byte
+}
+
+func (e *checkedEntry) isUnsigned() bool { return e.Signed != nil && !*e.Signed }
+
+// unsignedError refuses a result for which the user has asked for entries after the last signature.
+func unsignedError(r *ledgercheck.Report) error {
+	return hint.Add(command.Unverified(errors.New(command.UnsignedEntries(r))),
+		"if the service is running, repeat the command with newer files, which have the next signature")
 }
 
 // readEntries checks a part of a ledger, and then calls show with each of its entries. It passes over those that

@@ -31,9 +31,10 @@ fails if the files lack entries between --from and --to. Entries that retention
 has removed are left out, with a note.
 
 The entries are first verified with --service-cert, whose fingerprint is then in
-"trusted". Entries after the last signature have "signed": false, and that
-signature itself has null.
-Exit code 3: the files were damaged or changed, or are of another service.` + formsHelp,
+"trusted". The export ends with the last signature, which has "signed": null.
+If --from or --to names a later entry, it goes on with "signed": false.
+Exit code 3: it has such entries, or the files were damaged or changed, or are
+of another service.` + formsHelp,
 		Example: "  synod ledger export workspace/0.ledger --service-cert service_cert.pem --table public:records --out records.jsonl",
 		Args:    command.Args(cobra.MinimumNArgs(1)),
 	}
@@ -81,7 +82,12 @@ func (x *exporter) run(ctx context.Context, dirs []string, out io.Writer) error 
 	w := bufio.NewWriter(out)
 	encoder := json.NewEncoder(w)
 	encoder.SetEscapeHTML(false)
+	hasSigned := false
 	r, err := readEntries(ctx, x.checker, x.part, dirs, func(e *checkedEntry) error {
+		hasSigned = hasSigned || !e.isUnsigned()
+		if e.isUnsigned() && hasSigned && x.part.Last == 0 { // the usual end of a running node's files
+			return nil
+		}
 		if len(x.tables) > 0 {
 			e.Tables = slices.DeleteFunc(e.Tables, func(m report.Map) bool { return !slices.Contains(x.tables, m.Name) })
 			if len(e.Tables) == 0 {
@@ -100,22 +106,27 @@ func (x *exporter) run(ctx context.Context, dirs []string, out io.Writer) error 
 	if x.part.Last == 0 {
 		command.Note(x.env, "the files end at transaction %s; the service may have committed more", r.Last)
 	}
-	if r.Unsigned > 0 && (x.part.Last == 0 || x.part.Last > r.Good.SeqNo) {
-		command.Warn(x.env, "%s", command.UnsignedEntries(r))
-	}
 	command.WarnOfUnreadFiles(x.env, r)
+	switch {
+	case r.Unsigned == 0:
+	case max(x.part.First, x.part.Last, 1) > r.Good.SeqNo:
+		return unsignedError(r)
+	case x.part.Last == 0:
+		command.Warn(x.env, "%s. They are left out", command.UnsignedEntries(r))
+	}
 	return x.checkRange(r)
 }
 
 // checkRange fails if the files lack some of the wanted entries.
 func (x *exporter) checkRange(r *ledgercheck.Report) error {
 	wanted, first := max(x.part.First, 1), r.Chunks[0].First
+	last := max(x.part.Last, wanted)
 	switch {
 	case first > wanted:
 		return hint.Add(fmt.Errorf("the export is incomplete: entries %d to %d are missing, because the files begin after them", wanted, first-1),
 			fmt.Sprintf("name all directories of the ledger, or pass --from %d", first))
-	case x.part.Last > r.Last.SeqNo:
-		return hint.Add(fmt.Errorf("the export is incomplete: entries %d to %d are missing, because the files end at transaction %s", r.Last.SeqNo+1, x.part.Last, r.Last),
+	case last > r.Last.SeqNo:
+		return hint.Add(fmt.Errorf("the export is incomplete: entries %d to %d are missing, because the files end at transaction %s", r.Last.SeqNo+1, last, r.Last),
 			"add the later files, or run synod ledger download again")
 	}
 	return nil

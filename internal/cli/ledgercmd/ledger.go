@@ -88,9 +88,9 @@ func newLedgerShow(env *command.Env) *cobra.Command {
 		Use:   "show DIR TRANSACTION|SEQNO",
 		Short: "Show one entry: its header and what it wrote to public tables",
 		Long: `Shows one entry of a ledger. Private tables are encrypted; only the size of
-their part is shown. The entry is verified with --service-cert or --policy. An
-entry after the last signature is marked as unsigned. Exit code 3: the files
-were damaged or changed, or are of another service.` + formsHelp,
+their part is shown. The entry is verified with --service-cert or --policy. Exit
+code 3: the entry is after the last signature, or the files were damaged or
+changed, or are of another service.` + formsHelp,
 		Example: "  synod ledger show workspace/0.ledger 2.17 --service-cert service_cert.pem\n  synod ledger show workspace/0.ledger 17 -o json",
 		Args:    command.Args(cobra.ExactArgs(2)),
 	}
@@ -134,7 +134,11 @@ were damaged or changed, or are of another service.` + formsHelp,
 		command.NoteFloor(env, r)
 		command.WarnOfUnchecked(env, r)
 		// Whoever examines a damaged file still sees the entry.
-		return errors.Join(refusal, printEntry(p, found, originOf(found, r, refusal)))
+		err = printEntry(p, found, originOf(found, r, refusal))
+		if refusal == nil && found.isUnsigned() {
+			refusal = unsignedError(r)
+		}
+		return errors.Join(refusal, err)
 	}
 	return c
 }
@@ -142,7 +146,7 @@ were damaged or changed, or are of another service.` + formsHelp,
 // originOf says who has signed an entry.
 func originOf(e *checkedEntry, r *ledgercheck.Report, refusal error) string {
 	switch {
-	case e.Signed != nil && !*e.Signed:
+	case e.isUnsigned():
 		return "unsigned: no valid signature covers this entry, so anybody could have written it"
 	case refusal != nil:
 		return "a signature covers this entry, but the files are damaged after it"

@@ -19,7 +19,7 @@ import (
 
 const statesHelp = `A seat is voting, joining, silent (its node does not respond to the primary, or
 stores nothing), leaving or empty. Its state is unknown if the primary cannot be
-asked.`
+asked. The command then prints what it knows, and fails.`
 
 // primaryTimeout ends the search for a primary that may be dead, so that the seats are still listed. It is enough
 // for ten round trips between continents.
@@ -30,13 +30,14 @@ func newList(env *command.Env) *cobra.Command {
 		Use: "list", Short: "List the seats of a service", Long: statesHelp,
 		Example: "  synod seat list", Args: command.Args(cobra.NoArgs),
 	}, func(ctx context.Context, cl *client.Client, p *command.Printer, _ []string) error {
-		all, err := readStandings(ctx, env, cl)
-		if err != nil {
-			return err
+		all, unknown := readStandings(ctx, cl)
+		if unknown != nil && len(all) == 0 {
+			return unknown
 		}
-		return command.PrintList(p, all, []string{"seat", "state", "host", "node", "address"}, func(s seats.Standing) []string {
+		err := command.PrintList(p, all, []string{"seat", "state", "host", "node", "address"}, func(s seats.Standing) []string {
 			return []string{cell(s.Name), string(s.State), cell(command.ShortID(string(s.HostID))), cell(command.ShortID(presentNode(s))), cell(s.Address)}
 		})
+		return cmp.Or(err, unknown)
 	})
 }
 
@@ -45,16 +46,16 @@ func newShow(env *command.Env) *cobra.Command {
 		Use: "show NAME", Short: "Show a seat, its host and its node", Long: statesHelp,
 		Example: "  synod seat show bank-a", Args: command.Args(cobra.ExactArgs(1)),
 	}, func(ctx context.Context, cl *client.Client, p *command.Printer, a []string) error {
-		all, err := readStandings(ctx, env, cl)
-		if err != nil {
-			return err
+		all, unknown := readStandings(ctx, cl)
+		if unknown != nil && len(all) == 0 {
+			return unknown
 		}
 		i := slices.IndexFunc(all, func(s seats.Standing) bool { return s.Name == a[0] })
 		if i < 0 {
 			return noSuchSeat(a[0])
 		}
 		s := all[i]
-		return p.Line(s, "%s", strings.Join([]string{
+		err := p.Line(s, "%s", strings.Join([]string{
 			"seat      " + cell(s.Name),
 			"state     " + string(s.State),
 			"host      " + cell(string(s.HostID)),
@@ -62,11 +63,12 @@ func newShow(env *command.Env) *cobra.Command {
 			"node      " + cell(presentNode(s)),
 			"address   " + cell(s.Address),
 		}, "\n"))
+		return cmp.Or(err, unknown)
 	})
 }
 
-// readStandings also works without a primary, because that is when members look for the hosts' addresses.
-func readStandings(ctx context.Context, env *command.Env, cl *client.Client) ([]seats.Standing, error) {
+// readStandings returns the seats also with the error for a missing primary, because that is when members look for the hosts' addresses.
+func readStandings(ctx context.Context, cl *client.Client) ([]seats.Standing, error) {
 	all, err := seats.List(ctx, cl)
 	if err != nil || len(all) == 0 {
 		return nil, err
@@ -75,8 +77,8 @@ func readStandings(ctx context.Context, env *command.Env, cl *client.Client) ([]
 	defer cancel()
 	view, err := seats.Observe(ctx, cl)
 	if err != nil {
-		command.Warn(env, "the states are unknown: %v", err)
 		view = &seats.View{Seats: all}
+		return view.Standings(), hint.Add(fmt.Errorf("the states of the seats are unknown: %s", err.Error()), "synod status shows whether the service has a primary")
 	}
 	return view.Standings(), nil
 }
