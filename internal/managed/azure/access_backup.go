@@ -63,6 +63,14 @@ func (s *Server) allowPolicy(c *call, before model.BackupPolicy, in *api.BackupP
 	return s.allowDestination(c, *in.Target, "properties.backupPolicy.target")
 }
 
+// chooserOf returns the value of model.BackupPolicy.ChosenBy for an address that a principal names.
+func chooserOf(p Principal, address string) *model.Chooser {
+	if p.all || isOwnStore(address) {
+		return nil
+	}
+	return &model.Chooser{Names: p.names()}
+}
+
 // ReadableBackups returns the backups that AllowBackup allows, with what the server knows of their networks.
 func (s *Server) ReadableBackups(ctx context.Context, p Principal, all []model.BackupRecord) ([]model.BackupRecord, error) {
 	roles, err := s.rolesOf(ctx, p)

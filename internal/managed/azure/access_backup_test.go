@@ -117,3 +117,42 @@ func TestOnlyMembersAndOwnersDownloadBackups(t *testing.T) {
 		}
 	}
 }
+
+func TestBackupsLeaveTheBucketOfWhoeverHasLostTheRightToThem(t *testing.T) {
+	const bucket = "s3://K:S@mine/x"
+	member := strings.Repeat("ab", 32)
+	b := newRestoreBench(t)
+	choose := func(user string) {
+		t.Helper()
+		got := b.as(t, user, "PATCH", bankPath+ownQuery, `{"properties":{"backupPolicy":{"target":"`+bucket+`","every":"1h"}}}`)
+		if got.status != 200 {
+			t.Fatalf("got %d %s, want 200", got.status, got.body)
+		}
+	}
+	wantTarget := func(when, want string) {
+		t.Helper()
+		got := b.named("bank").Desired.Backup
+		if got.Target != want || got.Every != time.Hour {
+			t.Errorf("%s: got %+v, want hourly backups to %q", when, got, want)
+		}
+	}
+	b.grant("eve", "operator", "/")
+	b.grant("eve", "member", bankPath)
+	b.grant("ann", "owner", bankPath)
+	choose("eve")
+	testkit.NoError(t, b.Store.RemoveRole(t.Context(), model.RoleAssignment{Principal: "cert:ann", Role: "owner", Scope: bankPath}))
+	wantTarget("after another's removal", bucket)
+	before := b.named("bank")
+	testkit.NoError(t, b.Store.RemoveRole(t.Context(), model.RoleAssignment{Principal: "cert:eve", Role: "member", Scope: bankPath}))
+	wantTarget("after the removal of the role", "")
+	testkit.Must(b.Store.PutDesired(t.Context(), before, model.Precondition{}, nil))
+	wantTarget("after a request that was allowed before the removal", "")
+
+	key := model.KeyPrincipal(member)
+	testkit.NoError(t, b.Store.AddRole(t.Context(), model.RoleAssignment{Principal: key, Role: "owner", Scope: bankPath}))
+	before.Desired.Backup.ChosenBy = chooserOf(Principal{Name: key}, bucket)
+	testkit.Must(b.Store.PutDesired(t.Context(), before, model.Precondition{}, nil))
+	wantTarget("while the key is a member", bucket)
+	testkit.NoError(t, b.Store.EndAccess(t.Context(), model.Departure{Network: bankPath, MemberID: member}))
+	wantTarget("after the members' vote", "")
+}

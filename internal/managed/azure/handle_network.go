@@ -208,6 +208,9 @@ func (s *Server) tryWriteNetwork(c *call, n model.Network, in api.NetworkRequest
 		in.Properties.RunningState = ""
 	}
 	s.applyProperties(&n.Desired, in.Properties, c.isOwnVersion(), exists, n.EverServed(), &f)
+	if n.Desired.Backup.Target != before.Backup.Target {
+		n.Desired.Backup.ChosenBy = chooserOf(c.principal, n.Desired.Backup.Target)
+	}
 	if exists {
 		keepCurve(&n, before, put, &f)
 	}

@@ -14,9 +14,18 @@ type Inviter struct {
 	TokenID string   `json:"tokenId,omitempty"` // of the access token that was used, or ""
 }
 
-// endOrphans withdraws the open invitations whose inviter could no longer make them. Each change that
+// endOrphans ends what callers have set up with a right that they have lost. Each change that
 // removes a role or a token calls it, in its own transaction.
 func (s *Store) endOrphans(ctx context.Context, tx *sql.Tx) error {
+	err := s.endOrphanedTargets(ctx, tx)
+	if err != nil {
+		return err
+	}
+	return s.endOrphanedInvitations(ctx, tx)
+}
+
+// endOrphanedInvitations withdraws the open invitations whose inviter could no longer make them.
+func (s *Store) endOrphanedInvitations(ctx context.Context, tx *sql.Tx) error {
 	open, err := RowsOf(ctx, tx, s.scanInvitation, invitationColumns+`WHERE accepted_at = '' AND withdrawn_at = '' AND expires_at > ?`, formatTime(s.now()))
 	if err != nil || len(open) == 0 {
 		return err

@@ -167,6 +167,8 @@ type BackupPolicy struct {
 	// Target is the address of a backup store, which may contain a secret. "" stands for the
 	// server's own directory.
 	Target string `json:"target,omitempty"`
+	// ChosenBy is nil for a store of the server, and for an address from the static token or from release 0.6.0.
+	ChosenBy *Chooser `json:"chosenBy,omitempty"`
 	// Every is the time between scheduled backups. Zero means no scheduled backups.
 	Every time.Duration `json:"every,omitempty"`
 	// Keep is the number of scheduled backups to keep. Zero keeps all.

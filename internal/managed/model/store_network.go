@@ -150,6 +150,11 @@ func (s *Store) PutDesired(ctx context.Context, n Network, cond Precondition, op
 				return err
 			}
 		}
+		// The role may have ended since it was checked, or since the deletion of a network that is now restored.
+		_, err = s.dropOrphanedTarget(ctx, tx, &stored)
+		if err != nil {
+			return err
+		}
 		return s.writeNetwork(ctx, tx, stored)
 	}, changes...)
 	if isUnique(err) {
