@@ -16,7 +16,18 @@ func (r *Roster) NoteOlder(id synod.NodeID, isOlder bool) {
 	}
 }
 
-// Older returns the trusted nodes that are known to run release 0.6.0. A node that has not reported is not among them.
+// NoteUnreported takes a node for one of release 0.6.0, unless it has reported.
+func (r *Roster) NoteUnreported(id synod.NodeID) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	_, known := r.nodes[id]
+	_, hasReported := r.older[id]
+	if known && !hasReported {
+		r.older[id] = true
+	}
+}
+
+// Older returns the trusted nodes that are known to run release 0.6.0. One that has always been silent is not among them.
 func (r *Roster) Older() []synod.NodeID {
 	trusted := r.Trusted()
 	r.mu.RLock()

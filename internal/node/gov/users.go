@@ -2,6 +2,7 @@ package gov
 
 import (
 	"fmt"
+	"strings"
 
 	"synod"
 	"synod/app"
@@ -36,8 +37,8 @@ func (g *gov) guardUsers(tx app.Tx, p *proposal) (after func() error, err error)
 	}, nil
 }
 
-// checkNodesKeepIDs refuses to pass an ID on while a node would still accept the replaced certificate. A node that is
-// down does not count, because the replacement of a stolen key must not wait for it.
+// checkNodesKeepIDs refuses to pass an ID on while a node would still accept the replaced certificate. A node that has
+// fallen silent counts too, because it may only be cut off from the primary. A key can be removed meanwhile.
 func (g *gov) checkNodesKeepIDs() error {
 	if g.olderNodes == nil {
 		return nil
@@ -46,7 +47,12 @@ func (g *gov) checkNodesKeepIDs() error {
 	if len(older) == 0 {
 		return nil
 	}
-	return fmt.Errorf("a user keeps its ID only if all nodes run Synod 0.7.0 or later: first upgrade or retire node %s", string(older[0]))
+	var names []string
+	for _, id := range older {
+		names = append(names, string(id))
+	}
+	return fmt.Errorf("a user keeps its ID only if all nodes run Synod 0.7.0 or later: first upgrade or retire node %s. "+
+		"A node that has stopped counts until members retire it with remove_node", strings.Join(names, " and node "))
 }
 
 // checkUsers refuses a new proposal that would otherwise fail with its last vote.

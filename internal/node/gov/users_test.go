@@ -24,15 +24,15 @@ func TestNoIDPassesOnWhileAnOlderNodeServes(t *testing.T) {
 	})
 	members := s.addMembers(1)
 	first, next := newMember(t), newMember(t)
-	older = []synod.NodeID{"n1"}
+	older = []synod.NodeID{"n1", "n2"}
 	s.accept(members, action(t, "set_user", args{"cert": first.CertPEM}))
 	passOn := string(testkit.Must(json.Marshal(args{"actions": []args{
 		{"name": "set_user", "args": args{"cert": next.CertPEM, "replaces": first.id}},
 		{"name": "remove_user", "args": args{"user_id": first.id}},
 	}})))
 	refused := s.propose(members[0], passOn)
-	if refused.Status != 400 || !strings.Contains(refused.Body, "upgrade or retire node n1") {
-		t.Errorf("got %d %s, want a refusal that names the node", refused.Status, refused.Body)
+	if refused.Status != 400 || !strings.Contains(refused.Body, "node n1 and node n2. A node that has stopped counts until members retire it with remove_node") {
+		t.Errorf("got %d %s, want a refusal that names the nodes and the remedy", refused.Status, refused.Body)
 	}
 	older = nil
 	s.accept(members, passOn)

@@ -44,6 +44,19 @@ func (p *Peers) receiveMemory(from synod.NodeID, b []byte) {
 	}
 }
 
+// needsReport reports whether a report must precede a message. A read replica of 0.6.0 sends no reports,
+// so a newer one shows its release before each response to a heartbeat.
+func (p *Peers) needsReport(m *pb.Message) bool {
+	return p.mayPromote(m) || p.Config.Command.Join.Reader && m.GetType() == pb.MsgHeartbeatResp
+}
+
+// noteReader finds the read replicas of 0.6.0; see needsReport.
+func (p *Peers) noteReader(from synod.NodeID, m *pb.Message) {
+	if m.GetType() == pb.MsgHeartbeatResp && p.Roster.IsReader(from) {
+		p.Roster.NoteUnreported(from)
+	}
+}
+
 // mayPromote reports whether a message can make its receiver give this node a vote. A report must precede it.
 func (p *Peers) mayPromote(m *pb.Message) bool {
 	return m.GetType() == pb.MsgAppResp && !p.Config.Command.Join.Reader &&

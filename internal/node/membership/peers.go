@@ -64,7 +64,7 @@ func (p *Peers) Send(m *pb.Message) {
 	if err != nil {
 		panic("node: encode a message of consensus: " + err.Error()) // no required field is missing
 	}
-	if p.mayPromote(m) {
+	if p.needsReport(m) {
 		p.reportMemory(to)
 	}
 	p.Links.Send(to, b)
@@ -96,6 +96,7 @@ func (p *Peers) Receive(from synod.NodeID, b []byte) {
 	if p.Roster.Retired(from) && !mayTakePart(p.Roster.Voters.Load(), name) && !mayRespond(m, role.View) {
 		return
 	}
+	p.noteReader(from, m)
 	// A name has only 64 bits. An unknown node, or one in a join response, may have that of a later voter.
 	p.Replica.ReceiveIf(m, func() bool {
 		owner, _ := p.Roster.ByRaftID(name)
