@@ -25,5 +25,6 @@ export const overview = read(call => {
       }))
       .sort((a, b) => Number(!!a.sample) - Number(!!b.sample) || b.number - a.number),
   }
-  return { body }
+  // A renewed certificate keeps its ID, so the page cannot compute that.
+  return { body, headers: { 'x-user-id': call.user.id } }
 })

@@ -22,6 +22,10 @@ test('a bank sees its own rows, with each of its keys', () => {
   expect(post(regulator('Crédit Alpha'), '/rounds/Q1/rows').status).toBe(403)
 })
 
+test('the overview names the caller by its ID, which a renewed certificate does not show', () => {
+  expect(post(bank('Beta', 'first ID'), '/overview').headers['x-user-id']).toBe('first ID')
+})
+
 test('a user without a party can do nothing', () => {
   const paths = ['file', 'rows', 'withdrawal', 'preview', 'questions', 'answers', 'answers/1', 'openings'].map(
     p => `/rounds/Q1/${p}`,

@@ -17,9 +17,11 @@ async function show(who: Identity | undefined, roundName?: string): Promise<void
   fill(byId('work'))
   if (!who) return
   await attempt(party, async () => {
-    const overview = (await post(who, '/overview')).json<Overview>()
+    const response = await post(who, '/overview')
     if (load !== loads) return
-    const keys = overview.keys.map(id => el('li', {}, el('code', {}, id), id === who.id && ' (you)'))
+    const overview = response.json<Overview>()
+    const own = response.headers.get('x-user-id')
+    const keys = overview.keys.map(id => el('li', {}, el('code', {}, id), id === own && ' (you)'))
     fill(
       party,
       el('p', {}, 'You act for ', el('strong', {}, overview.you.name), `, a ${overview.you.role}.`),
