@@ -40,6 +40,7 @@ export interface NewNetwork extends NetworkRef {
   ownConstitution?: boolean // the user wants another one, and may still have to give it
   members: { name: string; certificate: string; encryptionKey?: string; madeHere?: boolean }[]
   policy?: { name: string; content: string } // a file in base64, whose code goes into the charter
+  allowUncheckedCode?: boolean // counts only on hardware, without a policy
   afterReboot?: AfterReboot
   allowOperatorShare?: boolean // counts only if no member has an encryption key
   curve?: Curve

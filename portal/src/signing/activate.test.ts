@@ -87,3 +87,12 @@ test.each([{ actions: [] }, 'text', stateDigest.repeat(10)])('only a digest is a
   await expect(activateKey('bank', alice)).rejects.toThrow('no state digest')
   expect(signed().map(m => m.kind)).toEqual(['state_digest'])
 })
+
+test('nothing is signed for unchecked code on hardware, unless the founder has chosen that', async () => {
+  compare.mockResolvedValue({ accepted: true, uncheckedCode: true })
+  await expect(activateKey('bank', alice)).rejects.toThrow('which code they may run')
+  expect(signed()).toEqual([])
+  await allowActivation('bank', [alice.memberId], true)
+  await activateKey('bank', alice)
+  expect(signed()).toHaveLength(2)
+})

@@ -11,13 +11,14 @@ import { curveOf, prepare, signHere, toSign, type ToSign } from './message'
 export interface Consent {
   memberIds: string[]
   service?: string // the first identity that was pinned for the network
+  uncheckedCode?: boolean // the founder trusts the host with the code of nodes on hardware
 }
 
 const at = (network: string) => `activate ${network.toLowerCase()}`
 
 // allowActivation records the keys that the user has just created for a network.
-export const allowActivation = async (network: string, memberIds: string[]) =>
-  db.putDraft(at(network), { memberIds, service: (await db.pin(network))?.key } satisfies Consent)
+export const allowActivation = async (network: string, memberIds: string[], uncheckedCode?: boolean) =>
+  db.putDraft(at(network), { memberIds, service: (await db.pin(network))?.key, uncheckedCode } satisfies Consent)
 
 // consentFor returns the keys that may be activated in the pinned service.
 export async function consentFor(network: string): Promise<Consent> {
@@ -45,11 +46,15 @@ export function stateDigestOf(r: Reply<unknown>): string {
 // activateKey signs the request for the state digest and its acknowledgement, if there is consent, and
 // the service is as the charter and the key say.
 export async function activateKey(network: string, key: Held): Promise<Comparison | undefined> {
-  const { memberIds, service } = await consentFor(network)
+  const { memberIds, service, uncheckedCode } = await consentFor(network)
   if (!memberIds.includes(key.memberId)) return undefined
   const own = await ownKeys(network, key, true)
   const comparison = await compare(network, [own])
   if (!comparison.accepted) throw new Differs(comparison)
+  if (comparison.uncheckedCode && !uncheckedCode)
+    throw new Error(
+      'The nodes claim confidential hardware, but nothing says which code they may run. Join under Members.',
+    )
   await noteComparison(network, own, comparison)
   await acknowledge(network, key, service!)
   await endConsent(network, key.memberId)

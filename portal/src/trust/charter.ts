@@ -7,7 +7,7 @@ import { ownPin } from '../crypto/pin'
 import { privateKeys } from '../crypto/unlocked'
 import { createNetwork, type NewNetwork } from '../intents'
 import { download } from '../ui/ui'
-import { direct, isOpen, relayed } from './node'
+import { direct, isOpen, readJSON, relayed, type Reader } from './node'
 import { run, type CharterResult, type OwnKeys } from './tasks'
 
 const at = (network: string) => `charter ${network.toLowerCase()}`
@@ -56,6 +56,7 @@ export async function ownKeys(network: string, key: Held, madeHere: boolean): Pr
 export interface Comparison extends CharterResult {
   withCharter: boolean
   relayed: boolean // the managed service could have changed the node's responses
+  uncheckedCode?: boolean // the nodes claim hardware, but no charter has said which code they may run
 }
 
 interface Options {
@@ -64,17 +65,21 @@ interface Options {
   acceptChanges?: string
 }
 
+const claimsHardware = async (read: Reader) =>
+  (await readJSON<{ format: string }>(read, '/node/quotes/self')).format !== 'Insecure_Virtual'
+
 // compare compares the pinned service with the charter, if there is one, and with members' own keys.
 export async function compare(network: string, members: OwnKeys[], o: Options = {}): Promise<Comparison> {
   const pin = await ownPin(network)
   if (!pin) throw new Error('This browser has not pinned the identity of the service. Open the network when it runs.')
   const charter = o.withoutCharter ? undefined : (o.charter ?? (await charterOf(network)))
   const input = { service_certificate: pin.certificate, charter, members, accept_changes: o.acceptChanges }
-  const check = async (open: boolean) => ({
-    ...(await run('checkCharter', input, open ? direct(network, pin.key) : relayed(network))),
-    withCharter: !!charter,
-    relayed: !open,
-  })
+  const check = async (open: boolean) => {
+    const read = open ? direct(network, pin.key) : relayed(network)
+    const result = await run('checkCharter', input, read)
+    const uncheckedCode = result.accepted && !result.hardware && (await claimsHardware(read))
+    return { ...result, withCharter: !!charter, relayed: !open, uncheckedCode }
+  }
   const first = await check(await isOpen(network))
   // The opening installs the first application. If it came between two requests, their responses do not fit together.
   return !first.accepted && first.relayed && (await isOpen(network)) ? check(true) : first

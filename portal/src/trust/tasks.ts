@@ -20,6 +20,7 @@ export interface CharterResult {
   accepted: boolean
   verdict: string
   hint?: string
+  hardware: boolean // it proves the result, with code that the charter allows
   differences: { stage: 'own' | 'founding' | 'present'; field: string; text: string }[]
   changes?: string // a digest of the differences, if a member may accept them
   not_compared: string[]

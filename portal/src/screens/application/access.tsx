@@ -1,6 +1,7 @@
 import { useQuery } from '@tanstack/react-query'
 import { useState, type ReactNode } from 'react'
 import { Link, useLocation } from 'wouter'
+import { issuersQuery, type JWK } from '../../api/issuers'
 import * as api from '../../api/portal'
 import { text, unbase64 } from '../../crypto/bytes'
 import { certificateEnd, parsePEMCertificate } from '../../crypto/x509'
@@ -31,13 +32,8 @@ import { SignDialog } from '../../signing/dialog'
 import { toSign } from '../../signing/message'
 import { VoterButton } from '../../network/voter'
 import { removeUser, usersWithKeyOf } from '../../user_keys'
+import { MissingAudience } from './audience'
 import { ReplaceUserKey } from './replace_user_key'
-
-interface JWK {
-  issuers?: Record<string, { audiences?: string[]; autoRefresh: boolean; caCertBundleName?: string }>
-  keys?: Record<string, { issuer: string; constraint?: string }[]>
-  caCertBundles?: Record<string, string>
-}
 
 // userName returns the name in a user's data or certificate.
 function userName(u: api.User): string {
@@ -69,10 +65,7 @@ export function Access({ n, ledgerUsers }: PageProps & { ledgerUsers: ReactNode 
     queryKey: [...key, 'users'],
     queryFn: () => api.users(n.name),
   })
-  const jwk = useQuery({
-    queryKey: [...key, 'jwk'],
-    queryFn: async () => (await api.node<JWK>(n.name, 'gov/service/jwk')).body,
-  })
+  const jwk = useQuery(issuersQuery(n.name))
   const [adding, setAdding] = useState(false)
   const [replacing, setReplacing] = useState<api.User>()
   const [actions, setActions] = useState<Action[]>()
@@ -196,9 +189,7 @@ export function Access({ n, ledgerUsers }: PageProps & { ledgerUsers: ReactNode 
                       {i.audiences && `, for ${plain(i.audiences.join(', '))}`}
                     </div>
                     {!i.audiences && !ledger && (
-                      <div className="small error">
-                        Its tokens for other applications count too. Add the issuer again, with an audience.
-                      </div>
+                      <MissingAudience name={name} issuer={i} onPropose={action => setActions([action])} />
                     )}
                   </div>
                   <VoterButton

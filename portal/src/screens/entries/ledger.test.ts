@@ -3,9 +3,9 @@ import type { Outcome } from '../../call/once'
 import type { Call } from '../../call/openapi'
 import { hex, sha256, text, utf8 } from '../../crypto/bytes'
 import { encodePEM } from '../../crypto/pem'
-import { selfSigned } from '../../crypto/x509'
+import { keyFingerprint, parseCertificate, selfSigned } from '../../crypto/x509'
 import { formats } from '../../ui/format'
-import { ALL, Ledger, faultOf, firstLink, userIdIn, withoutMetadata } from './ledger'
+import { ALL, Ledger, certificateIn, faultOf, firstLink, userIdOfCertificate, withoutMetadata } from './ledger'
 
 const draft = { collectionId: 'a', contents: 'text', tags: [] }
 const entry = { ...draft, transactionId: '2.9' }
@@ -129,7 +129,7 @@ test('a user’s ID comes from one certificate, in PEM or DER', async () => {
   const pair = await crypto.subtle.generateKey({ name: 'ECDSA', namedCurve: 'P-384' }, false, ['sign'])
   const der = await selfSigned(pair, 'bob', 1, new Date(0))
   const pem = encodePEM('CERTIFICATE', der)
-  const idIn = (content: BlobPart) => userIdIn([new File([content], 'bob')])
+  const idIn = (content: BlobPart) => certificateIn([new File([content], 'bob')]).then(userIdOfCertificate)
   for (const content of [der, `\ufeff${pem.replaceAll('\n', '\r\n')}`])
     expect((await idIn(content)).replaceAll(':', '')).toBe(hex(await sha256(der)).toUpperCase())
   await expect(idIn(pem + pem)).rejects.toThrow('2 certificates')
@@ -141,4 +141,18 @@ test('a list and a search say up to where retention has deleted', async () => {
   const { ledger } = scripted(ok(none, { 'x-synod-horizon': '2.41' }), ok({ ...none, horizon: '2.41' }))
   expect((await ledger.find(digest, '', signal)).horizon).toBe('2.41')
   expect((await ledger.find(digest, '', signal)).horizon).toBeUndefined()
+})
+
+test('a removal names the user’s key, or removes nothing', async () => {
+  const pair = await crypto.subtle.generateKey({ name: 'ECDSA', namedCurve: 'P-256' }, false, ['sign'])
+  const certificate = parseCertificate(await selfSigned(pair, 'bob', 1, new Date()))
+  const id = await userIdOfCertificate(certificate)
+  const key = ['x-synod-user-key', await keyFingerprint(certificate)]
+  const { ledger, calls } = scripted(ok({}), ok({}), ok({}))
+  await expect(ledger.removeUser(id, true, [])).rejects.toThrow('does not know this user’s key')
+  await ledger.removeUser(id, true, [certificate])
+  await ledger.setRole(id, 'Reader', [certificate])
+  expect(calls.map(c => c.method)).toEqual(['GET', 'DELETE', 'PATCH'])
+  for (const call of calls.slice(1)) expect(call.headers).toContainEqual(key)
+  expect(calls[2]!.target).toContain('&notAfter=')
 })

@@ -4,7 +4,7 @@ import type { Outcome } from '../../call/once'
 import type { Call } from '../../call/openapi'
 import { text, utf8, type Bytes } from '../../crypto/bytes'
 import { readPublicKeys } from '../../crypto/public_files'
-import { certificateDigest, parsePEMCertificate } from '../../crypto/x509'
+import { certificateDigest, keyFingerprint, parsePEMCertificate, type Certificate } from '../../crypto/x509'
 import { LEDGER_VERSION } from '../../network/kind'
 import { count, formats, plain } from '../../ui/format'
 import type { FileDigest, LedgerEntry, ReceiptVerdict } from '../../verify/verifier'
@@ -30,13 +30,24 @@ export interface User {
 // userIdOf spells the SHA-256 of a certificate as the ledger does.
 export const userIdOf = (digest: string) => digest.toUpperCase().replace(/..(?!$)/g, '$&:')
 
-// userIdIn returns the ID of the user whose certificate was chosen. It does not guess among several.
-export async function userIdIn(files: File[]): Promise<string> {
+export const userIdOfCertificate = async (c: Certificate) => userIdOf(await certificateDigest(c))
+
+// certificateIn returns the user's certificate that was chosen. It does not guess among several.
+export async function certificateIn(files: File[]): Promise<Certificate> {
   const { certificates } = await readPublicKeys(files)
   if (certificates.length !== 1)
     throw new Error(`Found ${count(certificates.length, 'certificate')}. Choose a file with only the user’s own.`)
-  return userIdOf(await certificateDigest(parsePEMCertificate(certificates[0]!)))
+  return parsePEMCertificate(certificates[0]!)
 }
+
+// certificateOf finds a user's certificate by its digest, so it does not matter who has supplied the candidates.
+async function certificateOf(id: string, candidates: Certificate[]): Promise<Certificate | undefined> {
+  const ids = await Promise.all(candidates.map(userIdOfCertificate))
+  return candidates[ids.indexOf(id)]
+}
+
+const KEY_HEADER = 'x-synod-user-key'
+const isFingerprint = (id: string) => /^[0-9A-F]{2}(:[0-9A-F]{2}){31}$/.test(id)
 
 export interface Filter {
   collection: string // '' is all
@@ -123,20 +134,39 @@ export class Ledger {
   users = async (link: string) =>
     bodyOf<{ ledgerUsers: User[]; nextLink?: string }>(await this.get(link || targetOf('ledgerUsers')))
 
-  setRole = (id: string, role: string) => this.changeUser('PATCH', id, JSON.stringify({ assignedRoles: [role] }))
+  // If one of the candidates is the user's certificate, the ledger learns its key and its dates.
+  async setRole(id: string, role: string, candidates: Certificate[]): Promise<void> {
+    const body = JSON.stringify({ assignedRoles: [role] })
+    const c = await certificateOf(id, candidates)
+    if (!c) return this.changeUser('PATCH', id, body)
+    const dates = { notBefore: c.notBefore.toISOString(), notAfter: c.notAfter.toISOString() }
+    await this.changeUser('PATCH', id, body, [[KEY_HEADER, await keyFingerprint(c)]], dates)
+  }
 
-  // With endsKey, the other certificates of the user's key end too, if the ledger knows that key.
-  async removeUser(id: string, endsKey: boolean): Promise<void> {
-    const shown = endsKey ? await this.get(targetOf(`ledgerUsers/${encodeURIComponent(id)}`)) : undefined
-    const key = shown?.headers['x-synod-user-key']
-    await this.changeUser('DELETE', id, '', key ? [['x-synod-user-key', key]] : [])
+  // With endsKey, the other certificates of the user's key end too. The ledger or one of the candidates must name that key.
+  async removeUser(id: string, endsKey: boolean, candidates: Certificate[]): Promise<void> {
+    if (!endsKey || !isFingerprint(id)) return this.changeUser('DELETE', id, '')
+    const c = await certificateOf(id, candidates)
+    const target = targetOf(`ledgerUsers/${encodeURIComponent(id)}`)
+    const key = c ? await keyFingerprint(c) : (await this.get(target)).headers[KEY_HEADER]
+    if (!key)
+      throw new Error(
+        'Nothing was removed, because the ledger does not know this user’s key. Choose the user’s certificate file, or remove only this certificate.',
+      )
+    await this.changeUser('DELETE', id, '', [[KEY_HEADER, key]])
   }
 
   // changeUser returns after the commit. As in append, a receipt counts more than the status.
-  private async changeUser(method: string, id: string, body: string, headers: Call['headers'] = []): Promise<void> {
+  private async changeUser(
+    method: string,
+    id: string,
+    body: string,
+    headers: Call['headers'] = [],
+    query: Record<string, string> = {},
+  ): Promise<void> {
     const r = await this.sendOnce({
       method,
-      target: targetOf(`ledgerUsers/${encodeURIComponent(id)}`),
+      target: targetOf(`ledgerUsers/${encodeURIComponent(id)}`, query),
       headers: [['content-type', 'application/json'], ...headers],
       body: utf8(body),
     })

@@ -3,6 +3,7 @@ import { useInfiniteQuery, useMutation } from '@tanstack/react-query'
 import { useState } from 'react'
 import { Link } from 'wouter'
 import { CallerChoice, useCaller } from '../../call/caller'
+import { parsePEMCertificate, type Certificate } from '../../crypto/x509'
 import { WaitsForKey } from '../../lock/unlock'
 import { memberName, useMembers } from '../../network/members'
 import type { PageProps } from '../../network/page'
@@ -25,7 +26,7 @@ import {
   Table,
   plain,
 } from '../../ui/ui'
-import { ROLES, lacksRole, userIdIn, userIdOf, type Ledger, type User } from './ledger'
+import { ROLES, certificateIn, lacksRole, userIdOf, userIdOfCertificate, type Ledger, type User } from './ledger'
 import { useLedger } from './use_ledger'
 
 export function LedgerUsers(page: PageProps) {
@@ -122,6 +123,7 @@ export function LedgerUsers(page: PageProps) {
         <RoleDialog
           ledger={ledger}
           service={page.trust.pin?.key}
+          known={[...keys, ...members].map(holder => holder.certificate)}
           removed={change.removed}
           onClose={() => {
             setChange(undefined)
@@ -133,15 +135,35 @@ export function LedgerUsers(page: PageProps) {
   )
 }
 
+// readable leaves out what the managed service has reported in place of a certificate.
+const readable = (certificates: string[]): Certificate[] =>
+  certificates.flatMap(pem => {
+    try {
+      return [parsePEMCertificate(pem)]
+    } catch {
+      return []
+    }
+  })
+
+interface RoleChange {
+  ledger: Ledger
+  service?: string
+  known: string[] // the certificates of members, and of this browser's keys
+  removed?: User
+  onClose: () => void
+}
+
 // RoleDialog gives a user a role, or takes all roles from the user that is to be removed.
-function RoleDialog(p: { ledger: Ledger; service?: string; removed?: User; onClose: () => void }) {
-  const { ledger, service, removed, onClose } = p
+function RoleDialog({ ledger, service, known, removed, onClose }: RoleChange) {
+  const [chosen, setChosen] = useState<Certificate[]>([])
   const [id, setId] = useState('')
   const [endsKey, setEndsKey] = useState(true)
   const [role, setRole] = useState('Reader')
   const save = useMutation({
     mutationFn: async () => {
-      await (removed ? ledger.removeUser(removed.userId, endsKey) : ledger.setRole(id.trim(), role))
+      const candidates = [...chosen, ...readable(known)]
+      if (removed) await ledger.removeUser(removed.userId, endsKey, candidates)
+      else await ledger.setRole(id.trim(), role, candidates)
       if (service) await noteRoles(service, removed?.userId ?? id.trim(), removed ? [] : [role], removed?.assignedRoles)
     },
     onSuccess: onClose,
@@ -153,8 +175,14 @@ function RoleDialog(p: { ledger: Ledger; service?: string; removed?: User; onClo
           <Identifier value={plain(removed.userId)} label="the user ID" whole />
           <p className="prose">This user loses all access at once, without a vote. Its entries stay.</p>
           <Check value={endsKey} onChange={setEndsKey}>
-            Also remove other certificates of its key, such as a renewed one, if the ledger knows that key
+            Also remove other certificates of its key, such as a renewed one
           </Check>
+          {endsKey && (save.isError || chosen.length > 0) && (
+            <Drop
+              label="The user’s certificate file"
+              onFiles={async files => setChosen(files.length ? [await certificateIn(files)] : [])}
+            />
+          )}
         </>
       ) : (
         <>
@@ -162,7 +190,10 @@ function RoleDialog(p: { ledger: Ledger; service?: string; removed?: User; onClo
             label="The user’s certificate file, unless you enter the ID below"
             onFiles={async files => {
               setId('') // if this file is refused, the earlier one must not count
-              if (files.length) setId(await userIdIn(files))
+              if (!files.length) return
+              const certificate = await certificateIn(files)
+              setChosen([certificate])
+              setId(await userIdOfCertificate(certificate))
             }}
           />
           <Field

@@ -10,7 +10,7 @@ import { compare, keepCharter, noteComparison, ownKeys } from '../../trust/chart
 import { ComparisonView } from '../../trust/comparison'
 import type { OwnKeys } from '../../trust/tasks'
 import { useDerived } from '../../ui/derived'
-import { Button, Drop, Loading, Notice, ProblemView } from '../../ui/ui'
+import { Button, Check, Drop, Loading, Notice, ProblemView } from '../../ui/ui'
 import { readBase64 } from '../../verify/chosen_file'
 
 async function keysOf(network: string, member: api.Member, key?: Held, file?: File): Promise<OwnKeys> {
@@ -28,6 +28,7 @@ export function useActivationCheck(network: string, member: api.Member, key?: He
   const [charterFile, setCharterFile] = useState<File>()
   const [keyFile, setKeyFile] = useState<File>()
   const [acceptChanges, accept] = useState<string>()
+  const [trustsHost, setTrustsHost] = useState(false)
   const [tries, setTries] = useState(0)
   const { value, error } = useDerived(async () => {
     const own = await keysOf(network, member, key, keyFile)
@@ -56,7 +57,15 @@ export function useActivationCheck(network: string, member: api.Member, key?: He
           )}
         </Notice>
       )}
+      {value?.uncheckedCode && (
+        <Notice tone="attention">
+          <p>The nodes claim confidential hardware. To check their code, choose a founder’s file that lists it.</p>
+          <Check value={trustsHost} onChange={setTrustsHost}>
+            Join without that check: the operator can choose the code, and so read all data
+          </Check>
+        </Notice>
+      )}
     </>
   )
-  return { passed: !!value?.accepted, view }
+  return { passed: !!value?.accepted && (!value.uncheckedCode || trustsHost), view }
 }

@@ -25,3 +25,7 @@ export interface Part {
   n: NewNetwork
   set: (p: Partial<NewNetwork>) => void
 }
+
+// codeMissing returns what a founder on hardware still has to choose, or ''.
+export const codeMissing = (n: NewNetwork, virtual?: boolean): string =>
+  virtual === false && !n.policy && !n.allowUncheckedCode ? 'Choose a policy file with the code that nodes may run' : ''

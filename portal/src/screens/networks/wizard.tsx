@@ -26,7 +26,7 @@ import { applications } from '../../network/applications'
 import { allowActivation } from '../../signing/activate'
 import { expectConfirmation, keepCharter, makeCharter } from '../../trust/charter'
 import { RebootChoice } from './after_reboot'
-import { fresh, type Member } from './draft'
+import { codeMissing, fresh, type Member } from './draft'
 import { FoundingMargins } from './margins'
 import { AllowedCode, LedgerType, Options } from './options'
 import { Others } from './others'
@@ -98,6 +98,7 @@ export function Wizard() {
     nameError ||
     (n.name ? '' : 'Enter a name for the network') ||
     founderMissing(founder, n.members.length) ||
+    codeMissing(n, virtual) ||
     (isKeyless && !n.allowOperatorShare ? 'Add a member with an encryption key, or give the operator the share' : '') ||
     (wantsOwnConstitution(n) && !['customImage', 'ledger'].includes(n.app)
       ? 'With your own constitution, choose “None yet” as the application'
@@ -143,6 +144,7 @@ export function Wizard() {
       await allowActivation(
         n.name,
         made.map(k => k.memberId),
+        virtual === false && !n.policy && n.allowUncheckedCode,
       )
       let next = `/networks/${n.name}`
       await run(createNetwork({ ...n, members }), operation => {
@@ -191,6 +193,11 @@ export function Wizard() {
             <Panel title="Confidential hardware">
               <OwnPortal next="create the network there" />
               <AllowedCode n={n} set={set} />
+              {!n.policy && (
+                <Check value={!!n.allowUncheckedCode} onChange={allowUncheckedCode => set({ allowUncheckedCode })}>
+                  Go on without a policy file: the operator can choose the code, and so read all data
+                </Check>
+              )}
             </Panel>
           )}
           <form

@@ -26,6 +26,7 @@ import { useFileState } from '../../trust/upkeep'
 import { Glyph, Loading, Panel, ReadState, plain } from '../../ui/ui'
 import { useVote } from '../../network/voter'
 import { marginTasks, useRekeyTasks } from './share_tasks'
+import { useAudienceTasks } from './token_tasks'
 
 const Checklist = lazyPage(() => import('../../start/checklist'), 'Checklist')
 
@@ -110,6 +111,7 @@ export function Tasks({ n, trust, old }: PageProps & { old: boolean }) {
   const hidden = lines.filter(l => l.proposal).slice(PROPOSALS_MAX)
   const margins = useQuery({ ...marginsQuery(n.name), enabled: up, refetchInterval: 30e3 })
   const rekey = useRekeyTasks(n.name, up)
+  const audiences = useAudienceTasks(n, up)
   const loading = [tasks, margins, file].some(q => q.isLoading) || (up && members.loading) || trust.state === 'unknown'
   const unread = tasks.error ?? members.error
   const all: Line[] = [
@@ -119,6 +121,7 @@ export function Tasks({ n, trust, old }: PageProps & { old: boolean }) {
     ...keyTasks(members.held),
     ...marginTasks(n.name, margins.data),
     ...rekey,
+    ...audiences,
     ...backupTasks(n),
   ]
   all.sort((a, b) => Number(b.tone === 'failed') - Number(a.tone === 'failed'))
