@@ -29,7 +29,8 @@ func TestAnotherAddressDoesNotAvoidACharterThatNamesCode(t *testing.T) {
 		t.Errorf("a warning although the charter names the code:\n%s", said)
 	}
 	f.found(meantStart, "default.js", "other.js")
-	f.run(0, "member activate --as alice", "is active") // the charter has served its purpose for her
+	f.run(0, "attest policy "+f.env["SYNOD_URL"]+" --out present.json", "")
+	f.run(0, "member activate --as alice --policy present.json", "is active") // the charter has served its purpose for her
 	f.refuses("--as bob", "constitution: the service was founded with")
 }
 

@@ -89,7 +89,7 @@ func TestFirstActivationAfterTheOthersHaveRecovered(t *testing.T) {
 	f := newFounders(t)
 	f.put("charter.json", strings.Replace(f.text("charter.json"), `"recovery_threshold": 2`, `"recovery_threshold": 1`, 1))
 	stop := f.node("lost", strings.Replace(meantStart, `": 2`, `": 1`, 1), f.machine('a'))
-	f.run(0, "member activate --as alice", "")
+	f.run(0, "member activate --as alice --charter none", "")
 	f.decide("transition_service_to_open", fmt.Sprintf(`{"next_service_identity": %q}`, f.text("lost/cert.pem")))
 	stop()
 
@@ -134,7 +134,7 @@ func TestRenewalIsNoDifferenceFromTheCharter(t *testing.T) {
 	f := newFounders(t)
 	f.put("charter.json", strings.Replace(f.text("charter.json"), `"recovery_threshold": 2`, `"recovery_threshold": 1`, 1))
 	f.found(meantStart, `": 2`, `": 1`)
-	f.run(0, "member activate --as alice", "")
+	f.run(0, "member activate --as alice --charter none", "")
 	f.decide("transition_service_to_open", fmt.Sprintf(`{"next_service_identity": %q}`, f.text("service1/cert.pem")))
 	validity := fmt.Sprintf(`{"valid_from": %q, "validity_period_days": 30}`, time.Now().Add(-time.Hour).UTC().Format("060102150405Z"))
 	f.decide("set_service_certificate_validity", validity)

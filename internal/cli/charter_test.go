@@ -112,12 +112,13 @@ func TestActivationComparesTheMembersOwnKeyWithoutACharter(t *testing.T) {
 	f.must(os.Rename("alice_enc_pubk.pem", "public.pem"))
 	f.refuses("--as alice --encryption-key safe.pem", "but --encryption-key has")
 	f.run(0, "member list", `(?s)Accepted.*Accepted`)
-	f.run(0, "member activate --as alice", "warning: .* no key of yours was found")
+	f.refuses("--as alice", "(?s)nothing proves which code has its keys.*--policy.*--charter none")
+	f.run(0, "member activate --as alice --charter none", "warning: .* no key of yours was found")
 	stop()
 
 	f.found(meantStart, "alice_enc_pubk", "public", `"encryption_public_key_file": "bob_enc_pubk.pem",`, "", `": 2`, `": 1`)
 	f.refuses("--as bob --encryption-key bob_enc_pubk.pem", "the service has none")
-	f.run(0, "member activate --as bob", `(?s)warning: bob \S+ gets no recovery share.*no file from the founders.* alone`)
+	f.run(0, "member activate --as bob --charter none", `(?s)warning: bob \S+ gets no recovery share.*no file from the founders.* alone`)
 }
 
 func TestActivationNamesEachDifferenceOfTheFounding(t *testing.T) {
@@ -156,7 +157,7 @@ func TestActivationNamesEachDifferenceOfTheFounding(t *testing.T) {
 
 	// The present state is that of the charter, but the host's rules were in force before.
 	f.found(meantStart, "default.js", "other.js")
-	f.run(0, "member activate --as alice", "")
+	f.run(0, "member activate --as alice --charter none", "")
 	text, err := json.Marshal(map[string]string{"constitution": constitutions.Default()})
 	f.must(err)
 	f.decide("set_constitution", string(text))
@@ -170,7 +171,8 @@ func TestActivationNamesEachDifferenceOfTheFounding(t *testing.T) {
 func TestServerAddsOnlyOneOperatorWithoutAShare(t *testing.T) {
 	f := newFounders(t)
 	f.put("request.json", fmt.Sprintf(`{"properties": {"constitution": %q, "memberIdentityCertificates": [{"certificate": %q, "encryptionkey": %q}]}}`,
-		constitutions.Default(), strings.ReplaceAll(f.text("alice_cert.pem"), "\n", ""), f.text("alice_enc_pubk.pem")))
+		editedDefault, strings.ReplaceAll(f.text("alice_cert.pem"), "\n", ""), f.text("alice_enc_pubk.pem")))
+	f.put("default.js", editedDefault)
 	f.run(0, "charter write --request request.json --policy policy.json", "")
 	f.put("earlier.json", `{"is_operator":true,"owner":"Synod managed service"}`)
 	const operator = `{"certificate_file": "host_cert.pem", "data_json_file": "operator.json"}`

@@ -221,7 +221,15 @@ func TestStatusLosesNoNews(t *testing.T) {
 
 	// With a member's key, the command has already saved the new anchor.
 	s.propose(`add_virtual_measurement {"measurement": "second"}`)
-	wantText(t, status(), "no signed vote of a majority explains the change of the join policy")
+	const unexplained = "no signed vote of a majority explains the change of the join policy"
+	wantText(t, status(), unexplained)
+	wantText(t, status(), unexplained) // a script may have read the first one
+	s.pass("trigger_ledger_chunk")
+	s.run(0, "status --as m2 --accept-changes", unexplained+".*You have accepted it")
+	got := status()
+	if strings.Contains(got, "no signed vote") {
+		t.Errorf("got %q, want no warning of an accepted change", got)
+	}
 }
 
 func TestVoteOnHardwareIsSettledWithoutAnEarlierVisit(t *testing.T) {

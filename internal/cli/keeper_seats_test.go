@@ -39,7 +39,7 @@ func newSeatedService(t *testing.T, platform string) *seatedService {
 		actions = append(actions, client.Action{Name: "set_member", Args: map[string]any{"cert": cert, "member_data": seats.HostData(seat)}}, s.setSeat(seat, ""))
 	}
 	s.propose("--as m0 --as m1", append(actions, s.setSeat("a", s.nodeID()))...)
-	s.run(0, "member activate --as ha --as hb --as hc", "")
+	s.run(0, "member activate --as ha --as hb --as hc --charter none", "")
 	s.run(0, "trust write --out A.json", "")
 	policy := "A.json"
 	if platform != "virtual" {

@@ -69,7 +69,7 @@ func openKeptService(t *testing.T, platform, constitution string, changes ...fun
   {"certificate_file": "m1_cert.pem", "encryption_public_key_file": "m1_enc_pubk.pem"},
   {"certificate_file": "m2_cert.pem", "encryption_public_key_file": "m2_enc_pubk.pem"}]}`, s.withCode('a'))
 	s.urls = []string{s.env["SYNOD_URL"]}
-	s.run(0, "member activate --as m0 --as m1 --as m2", "")
+	s.run(0, "member activate --as m0 --as m1 --as m2 --charter none", "")
 	s.pass("transition_service_to_open --arg next_service_identity=@A/cert.pem")
 	return s
 }

@@ -10,7 +10,7 @@ func TestKeeperFollowsTheRiseOfTheThreshold(t *testing.T) {
 	s := newKeptService(t, "snp", "")
 	s.run(0, "member keygen --enc-key=false --curve secp256r1 --name n", "")
 	s.decide(s.propose(`set_member {"cert": ` + quoted("n_cert.pem") + `, "encryption_pub_key": ` + quoted("m0_enc_pubk.pem") + `}`))
-	s.run(0, "member activate --as n", "")
+	s.run(0, "member activate --as n --charter none", "")
 	out := s.round("k2")
 	if len(out.Alerts) > 0 || out.Poll.Failure != nil {
 		t.Fatalf("got %v and %v, want a keeper that goes on", out.Alerts, out.Poll.Failure)

@@ -70,7 +70,7 @@ func foundHardwareYear(t *testing.T, seed uint64) *hardwareYear {
   "members": [`+strings.Join(founders, ",")+`]}`, y.withCode(y.code))
 	y.urls = []string{y.env["SYNOD_URL"]}
 	for _, m := range y.members {
-		y.as(m, "member activate --as "+m+"/key", "")
+		y.as(m, "member activate --as "+m+"/key --charter none", "")
 	}
 	y.decide("transition_service_to_open --arg next_service_identity=@node/cert.pem")
 	y.decide("set_bound_shares --arg bound=true")
@@ -161,7 +161,7 @@ func (y *hardwareYear) changeMember() {
 	y.must(os.Mkdir(joining, 0o700))
 	y.as(joining, "member keygen --curve secp256r1 --enc-key --name key --dir m3", "")
 	y.decide("set_member --arg cert=@m3/key_cert.pem --arg encryption_pub_key=@m3/key_enc_pubk.pem")
-	y.as(joining, "member activate --as m3/key", "")
+	y.as(joining, "member activate --as m3/key --charter none", "")
 	y.members = append(y.members, joining)
 	y.setUp(joining)
 	leaving := y.random.IntN(len(y.members) - 1)

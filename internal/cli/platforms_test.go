@@ -43,7 +43,7 @@ func TestMembersCheckTDXAndAzure(t *testing.T) {
 			c.must(os.WriteFile("constitution.js", []byte(constitutions.Default()), 0o600))
 			stop := c.node("lost", `"type": "Start", "start": {"constitution_files": ["constitution.js"],
   "members": [{"certificate_file": "m_cert.pem", "encryption_public_key_file": "m_enc_pubk.pem"}]}`, machine(c, 'a'))
-			c.run(0, "member activate --as m", "")
+			c.run(0, "member activate --as m --charter none", "")
 			cert, err := os.ReadFile("lost/cert.pem")
 			c.must(err)
 			c.must(os.WriteFile("open.json", fmt.Appendf(nil, `{"actions":[{"name":"transition_service_to_open","args":{"next_service_identity":%q}}]}`, cert), 0o600))

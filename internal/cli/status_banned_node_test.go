@@ -10,7 +10,7 @@ func TestStatusAsksToRetireANodeWithBannedCode(t *testing.T) {
 	const warning = "but that node gets each new secret"
 	f := newFounders(t)
 	f.found(meantStart, `": 2`, `": 1`)
-	f.run(0, "member activate --as alice", "")
+	f.run(0, "member activate --as alice --charter none", "")
 	f.decide("transition_service_to_open", fmt.Sprintf(`{"next_service_identity": %q}`, f.text("service1/cert.pem")))
 	f.await("status --as alice", "open")
 	said, _ := f.try("status --as alice")

@@ -17,6 +17,7 @@ const (
 	ResourceInfo         = "service/info"
 	ResourceConstitution = "service/constitution"
 	ResourceJoinPolicy   = "service/join-policy"
+	ResourceTokens       = "service/jwk"
 	ResourceProposals    = "members/proposals"
 )
 

@@ -50,6 +50,13 @@ func ReadInfo(ctx context.Context, read Reader) (Info, error) {
 	return info, err
 }
 
+// ReadTokens asks for the issuers of tokens, and their keys.
+func ReadTokens(ctx context.Context, read Reader) (Tokens, error) {
+	var tokens Tokens
+	err := read(ctx, ResourceTokens, &tokens)
+	return tokens, err
+}
+
 func readList[T any](ctx context.Context, read Reader, resource string) ([]T, error) {
 	var list List[T]
 	err := read(ctx, resource, &list)

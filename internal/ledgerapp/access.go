@@ -10,6 +10,7 @@ import (
 	"synod/app"
 	"synod/internal/base/holders"
 	"synod/internal/ledgerapp/wire"
+	"synod/internal/store/tables"
 )
 
 // rights is a set of things that a user may do.
@@ -105,26 +106,29 @@ func callerOf(c *app.Context) (u user, err error) {
 
 // subjectOf checks that a token is meant for this ledger. The node has checked its signature and dates.
 func subjectOf(c *app.Context) (id, tenant string, err error) {
-	var claims map[string]any // no struct, whose fields would match names in any case
+	var claims map[string]json.RawMessage // no struct, whose fields would match names in any case
 	if err := json.Unmarshal(c.Caller.JWT.Payload, &claims); err != nil {
 		return "", "", unauthenticated("Cannot read the claims of the token.")
 	}
-	text := func(name string) string { s, _ := claims[name].(string); return s }
+	text := func(name string) (s string) {
+		_ = json.Unmarshal(claims[name], &s) // any other value counts as none
+		return s
+	}
 	accepted, _, err := audiences.Get(c.Tx(), text("iss"))
 	if err != nil {
 		return "", "", err
 	}
-	named, isList := claims["aud"].([]any)
-	if !isList {
-		named = []any{claims["aud"]}
-	}
+	// AnyAudience leaves the check to the application, and the ledger is that application.
+	accepted = slices.DeleteFunc(accepted, func(name string) bool { return name == tables.AnyAudience })
+	var named tables.Audiences
+	_ = named.UnmarshalJSON(claims["aud"]) // without the claim, the token names no audience
 	id = wire.SpellUserID(cmp.Or(text("oid"), text("sub")))
 	switch {
 	case len(accepted) == 0:
 		err = unauthenticated("The ledger accepts no tokens of the issuer %.200q. Members allow them with %s.", text("iss"), wire.SetIssuerAction)
 	case !c.Tx().Has(audiences.Name(), []byte(c.Caller.JWT.KeyIssuer)): // a key's constraint can name another issuer
 		err = unauthenticated("The token is signed with a key of %.200q. Members allow that issuer with %s.", c.Caller.JWT.KeyIssuer, wire.SetIssuerAction)
-	case !slices.ContainsFunc(accepted, func(audience string) bool { return slices.Contains(named, any(audience)) }):
+	case !tables.Audiences(accepted).Accepts(named):
 		err = unauthenticated("The token is for another audience. Ask for one with the aud %s.", accepted[0])
 	case id == "" || len(id) > nameMax || wire.IsFingerprint(id): // an issuer must not speak for a certificate
 		err = unauthenticated("The token has no oid or sub that can name a user.")

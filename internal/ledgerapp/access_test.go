@@ -135,6 +135,7 @@ func TestTokensNeedIssuerAudienceAndTenant(t *testing.T) {
 	f := start(t, wire.Private)
 	const oid, aud = "0a0b0c0d-0000-4000-8000-00000000000a", wire.DefaultAudience
 	f.govern(granted.Name(), oid, `{"roles":["Reader"],"tenant_id":"one"}`)
+	f.govern(audiences.Name(), issuer, `["*", "`+aud+`"]`) // which admits no further audience
 	f.admin.Patch("/users/"+strings.ToUpper(oid)+v, body{"assignedRole": "Contributor"}).Expect(200)
 	for _, c := range []struct {
 		signer string

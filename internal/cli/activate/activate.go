@@ -28,7 +28,7 @@ type Expected struct {
 	Members       []charter.Own `json:"members"`
 	Charter       []byte        `json:"charter,omitempty"`
 	AcceptChanges string        `json:"accept_changes,omitempty"`
-	// NoCharter ignores the saved charters.
+	// NoCharter ignores the saved charters, and accepts code that no policy lists.
 	NoCharter bool `json:"no_charter,omitempty"`
 	// Policy is as in charter.Input.
 	Policy *evidence.Policy `json:"-"`
@@ -78,16 +78,32 @@ func Check(ctx context.Context, env *command.Env, cl *client.Client, address str
 	if err := Report(env, checked.Result); err != nil {
 		return nil, err
 	}
-	lacksCode := !checked.CodeCompared && !want.Policy.NamesCode()
-	if lacksCode && checked.FoundedOnHardware { // a founder would believe in hardware, and let the host choose the code
-		return nil, hint.Add(command.Unverified(errors.New(codeNotNamed)), nameTheCode)
-	}
-	if lacksCode && activation.ClaimsHardware(ctx, cl) {
-		command.Warn(env, "%s: %s", codeNotNamed, nameTheCode)
+	err = checkCode(ctx, env, cl, want, checked)
+	if err != nil {
+		return nil, err
 	}
 	fmt.Fprintln(env.Stderr, checked.Verdict)
 	showReaders(env, activation.Readers(ctx, cl, checked.Sealing), want.Members)
 	return checked, nil
+}
+
+// checkCode refuses hardware whose code nobody has checked. The member would believe in that hardware, and let the host choose the code.
+func checkCode(ctx context.Context, env *command.Env, cl *client.Client, want Expected, checked *activation.Checked) error {
+	if checked.CodeCompared || want.Policy.NamesCode() {
+		return nil
+	}
+	unchecked := command.Unverified(errors.New(codeNotNamed))
+	if checked.FoundedOnHardware {
+		return hint.Add(unchecked, nameTheCode)
+	}
+	if !activation.ClaimsHardware(ctx, cl) {
+		return nil
+	}
+	if !want.NoCharter && !checked.ActivatedBefore {
+		return hint.Add(unchecked, nameTheCode+". To trust the host with the code instead, activate with --charter none")
+	}
+	command.Warn(env, "%s: %s", codeNotNamed, nameTheCode)
+	return nil
 }
 
 // Report returns the error for a result that is not accepted. Of another, it prints all but the verdict.

@@ -21,12 +21,24 @@ type ServingNode struct {
 	Name     string
 	ID       string
 	Version  string
-	IsBanned bool // the join policy would not admit it again
+	IsBanned bool // the join policy would not admit it again; only ServingNodesWithBans asks for that
 }
+
+// question asks the node at c.
+type question func(ctx context.Context, c *client.Client) ServingNode
 
 // ServingNodes returns the node at c and all other trusted nodes, which include read replicas. No
 // table has their versions, so it asks each of them. The other nodes have patience to respond.
 func ServingNodes(ctx context.Context, c *client.Client, patience time.Duration) []ServingNode {
+	return askAll(ctx, c, patience, askVersion)
+}
+
+// ServingNodesWithBans is ServingNodes, and also asks each node for its metrics.
+func ServingNodesWithBans(ctx context.Context, c *client.Client, patience time.Duration) []ServingNode {
+	return askAll(ctx, c, patience, askVersionAndBan)
+}
+
+func askAll(ctx context.Context, c *client.Client, patience time.Duration, describe question) []ServingNode {
 	first := describe(ctx, c)
 	first.Name = "the node at " + c.URL()
 	var listed nodewire.Nodes
@@ -43,7 +55,7 @@ func ServingNodes(ctx context.Context, c *client.Client, patience time.Duration)
 	for i, n := range others {
 		// Goroutine: this function waits for it.
 		asking.Go(func() {
-			found[i] = describeListed(ctx, c.ServiceCertificate(), n)
+			found[i] = describeListed(ctx, c.ServiceCertificate(), n, describe)
 			found[i].Name = "node " + ShortID(n.NodeID)
 		})
 	}
@@ -53,7 +65,7 @@ func ServingNodes(ctx context.Context, c *client.Client, patience time.Duration)
 
 // describeListed asks a node at its published addresses. If none responds, it returns the release that
 // the managed service has recorded.
-func describeListed(ctx context.Context, serviceCert []byte, n nodewire.NodeInfo) ServingNode {
+func describeListed(ctx context.Context, serviceCert []byte, n nodewire.NodeInfo, describe question) ServingNode {
 	var node ServingNode
 	found := AskNode(serviceCert, n, func(c *client.Client) (id string) {
 		node = describe(ctx, c)
@@ -85,8 +97,7 @@ func AskNode(serviceCert []byte, n nodewire.NodeInfo, ask func(*client.Client) (
 	return false
 }
 
-// describe asks the node at c.
-func describe(ctx context.Context, c *client.Client) ServingNode {
+func askVersion(ctx context.Context, c *client.Client) ServingNode {
 	var about nodewire.Version
 	_, err := c.Get(ctx, "/node/version", &about)
 	if err != nil {
@@ -97,8 +108,16 @@ func describe(ctx context.Context, c *client.Client) ServingNode {
 	if err != nil {
 		return ServingNode{Version: about.CCFVersion}
 	}
+	return ServingNode{ID: self.NodeID, Version: about.CCFVersion}
+}
+
+func askVersionAndBan(ctx context.Context, c *client.Client) ServingNode {
+	node := askVersion(ctx, c)
+	if node.ID == "" {
+		return node
+	}
 	var metrics nodewire.Metrics
 	_, _ = c.Get(ctx, "/node/metrics", &metrics) //nolint:errcheck // an interface may close this path
-	isBanned := metrics.Synod.AllowedToJoin != nil && !*metrics.Synod.AllowedToJoin
-	return ServingNode{ID: self.NodeID, Version: about.CCFVersion, IsBanned: isBanned}
+	node.IsBanned = metrics.Synod.AllowedToJoin != nil && !*metrics.Synod.AllowedToJoin
+	return node
 }

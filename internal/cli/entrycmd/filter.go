@@ -21,6 +21,7 @@ import (
 	"synod/internal/crypto/identity"
 	"synod/internal/ledgerapp/entries"
 	"synod/internal/ledgerapp/wire"
+	"synod/internal/store/keyfile"
 )
 
 // filters are the flags that select entries. parse turns a flag's value into that of its query parameter.
@@ -90,7 +91,7 @@ func parseTime(text string) (string, error) {
 // partOfID matches the start of an ID, as the table of a list shows it, or as other commands print it on a terminal.
 var partOfID = regexp.MustCompile(`^([0-9A-Fa-f]{2}:){3,30}[0-9A-Fa-f]{0,2}$|^[0-9a-f]{12}$|…$`)
 
-// parseWriter refuses two mistakes that would match no entry, and so give an export that is empty but complete.
+// parseWriter refuses the mistakes that would miss entries, and so give an export that lacks them but is complete.
 func parseWriter(text string) (string, error) {
 	isNumber := strings.Trim(text, "0123456789") == "" // tokens often have one as their subject
 	if partOfID.MatchString(text) && !isNumber {
@@ -99,16 +100,22 @@ func parseWriter(text string) (string, error) {
 	if _, err := os.Stat(text + "_cert.pem"); err == nil {
 		return "", fmt.Errorf("%s would be taken as a token's subject: pass %[1]s_cert.pem for the user with that certificate, or change the directory", text)
 	}
-	return parseUser(text)
+	id, cert, err := readUser(text)
+	if cert == nil {
+		return id, err
+	}
+	earlier, err := keyfile.EarlierOf(text, cert)
+	if err != nil || len(earlier) == 0 {
+		return id, err
+	}
+	ids := []string{id}
+	for _, e := range earlier {
+		ids = append(ids, wire.Fingerprint(e.Raw))
+	}
+	return "", fmt.Errorf("%s has been renewed, and each certificate is a writer of its own: run the command for each of these IDs: %s", text, strings.Join(slices.Compact(ids), " "))
 }
 
-// parseUser returns the ID of the user whose certificate is in a file. Any other text is an ID itself.
-func parseUser(text string) (string, error) {
-	id, _, err := readUser(text)
-	return id, err
-}
-
-// readUser is parseUser, and also returns the certificate if text names a file.
+// readUser returns the ID and the certificate of the user in a file. Any other text is an ID itself.
 func readUser(text string) (string, *x509.Certificate, error) {
 	// A file must not stand in for the ID that is its name, so only the usual extensions count.
 	if !slices.Contains([]string{".pem", ".crt", ".cer"}, strings.ToLower(filepath.Ext(text))) {

@@ -133,6 +133,12 @@ cannot be removed.
 			return err
 		}
 		defer l.Close()
+		if cert == nil && !keepsKey && wire.IsFingerprint(id) {
+			cert, err = command.CertificateOf(cmd.Context(), l.Client(), id)
+		}
+		if err != nil {
+			return err
+		}
 		removal, err := l.RemoveUser(cmd.Context(), id, cert, keepsKey)
 		if removal.Key != "" {
 			noteEnding(cmd.Context(), env, l, removal.Key)
@@ -145,8 +151,7 @@ cannot be removed.
 			return p.Line(user, "removed the other certificates of the key of %s: committed", oneLine(user.UserID, 256))
 		}
 		if removal.Key == "" && !keepsKey && wire.IsFingerprint(id) {
-			command.Warn(env, "other certificates of this key keep their roles. To end them too, "+
-				"run the command with the file of a certificate, once all nodes run Synod 0.7.0 or later")
+			command.Warn(env, "other certificates of this key keep their roles. To end them too, run the command again once all nodes run Synod 0.7.0 or later")
 		}
 		noteRoles(cmd.Context(), env, l, user.UserID, user.AssignedRoles, nil)
 		return p.Line(user, "removed %s, who was %s: committed", oneLine(user.UserID, 256), showRoles(user.AssignedRoles))
@@ -226,6 +231,8 @@ func adviseOnUsers(err error) error {
 	switch {
 	case entries.MayBeCommitted(err):
 		return hint.Add(err, "the change may be committed: check with `synod entry user list`")
+	case errors.Is(err, entries.ErrKeyUnknown):
+		return hint.Add(err, "pass the file of the user's certificate. To remove only this certificate, add --keep-key")
 	case !isRefusal:
 		return err
 	case refused.Status == http.StatusForbidden:

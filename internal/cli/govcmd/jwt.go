@@ -15,6 +15,7 @@ import (
 	"synod/internal/base/hint"
 	"synod/internal/cli/command"
 	"synod/internal/cli/propose"
+	"synod/internal/govwire"
 )
 
 // NewJWT makes the command synod jwt.
@@ -94,17 +95,6 @@ func newJWTRemove(env *command.Env) *cobra.Command {
 	})
 }
 
-// jwtTrust is the response of /gov/service/jwk (CCF: doc/schemas/gov).
-type jwtTrust struct {
-	Issuers map[string]json.RawMessage `json:"issuers"`
-	Keys    map[string][]struct {
-		Issuer     string  `json:"issuer"`
-		Constraint *string `json:"constraint"`
-		PublicKey  string  `json:"publicKey"`
-	} `json:"keys"`
-	CABundles map[string]string `json:"caCertBundles"`
-}
-
 func newJWTList(env *command.Env) *cobra.Command {
 	return command.NewQuery(env, &cobra.Command{
 		Use:     "list",
@@ -112,8 +102,8 @@ func newJWTList(env *command.Env) *cobra.Command {
 		Example: "  synod jwt list --service-cert service_cert.pem",
 		Args:    command.Args(cobra.NoArgs),
 	}, func(ctx context.Context, cl *client.Client, p *command.Printer, _ []string) error {
-		var trust jwtTrust
-		if err := cl.Governance(ctx, "service/jwk", &trust); err != nil {
+		trust, err := govwire.ReadTokens(ctx, cl.Governance)
+		if err != nil {
 			return err
 		}
 		keys := map[string]int{}
@@ -140,8 +130,7 @@ func newJWTShow(env *command.Env) *cobra.Command {
 		Example: "  synod jwt show https://login.example.com",
 		Args:    command.Args(cobra.ExactArgs(1)),
 	}, func(ctx context.Context, cl *client.Client, p *command.Printer, a []string) error {
-		var trust jwtTrust
-		err := cl.Governance(ctx, "service/jwk", &trust)
+		trust, err := govwire.ReadTokens(ctx, cl.Governance)
 		if err != nil {
 			return err
 		}
@@ -158,7 +147,8 @@ func newJWTShow(env *command.Env) *cobra.Command {
 				}
 			}
 		}
+		text, _ := json.Marshal(settings) // it has only texts and a truth value
 		return p.Line(map[string]any{"issuer": issuer, "settings": settings, "keys": ids}, "issuer:    %s\nsettings:  %s\nkeys:      %s",
-			issuer, settings, strings.Join(ids, ", "))
+			issuer, text, strings.Join(ids, ", "))
 	})
 }

@@ -37,7 +37,8 @@ share if it has an encryption key.
 First it compares the service with the charter, and with the member's own
 encryption key in MEMBER_enc_pubk.pem and MEMBER_enc_privk.pem. It finds the
 charter of a network that you have created. Other founders pass --charter. It
-also shows who can open the data. Exit code 3: the service differs.
+also shows who can open the data. Exit code 3: the service differs. On hardware,
+the charter or --policy must list the allowed code, unless you pass --charter none.
 
 With a new share, the recovery threshold rises to a majority of the holders. Under
 a constitution of CCF or of an earlier release, the command proposes that.

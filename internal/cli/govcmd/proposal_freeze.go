@@ -43,8 +43,14 @@ func warnOfFreezing(ctx context.Context, env *command.Env, cl *client.Client, bo
 // A refusal needs two results. The preview has the real members, but tries only set_constitution. The linter
 // tries all actions, but with members that it makes up.
 func newFreezeCheck(env *command.Env, c *cobra.Command) func(ctx context.Context, cl *client.Client, body []byte) error {
-	yes := c.Flags().BoolP("yes", "y", false, "do not ask, even if the proposal deletes history, or its constitution would accept no further proposal")
+	yes := c.Flags().BoolP("yes", "y", false, "do not ask, even if the proposal deletes history, or its constitution would accept no further proposal or give an operator a vote")
 	return func(ctx context.Context, cl *client.Client, body []byte) error {
+		if !*yes {
+			err := checkOperatorsGetNoVote(ctx, cl, body)
+			if err != nil {
+				return err
+			}
+		}
 		preview := warnOfFreezing(ctx, env, cl, body)
 		if preview == nil || *yes {
 			return nil

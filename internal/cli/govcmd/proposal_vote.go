@@ -68,6 +68,10 @@ A plain vote for a change of members also signs the new members, for trust files
 		if err != nil {
 			return err
 		}
+		isUnseen := off.Wanted() || !command.Asks(env, cmd)
+		if isUnseen && len(command.BareID(a[0])) < len(command.ShortID(id)) { // a member can find a proposal whose ID begins with a few given digits
+			return command.Usagef(cmd, "%s has too few digits for a vote that you do not confirm: pass the whole ID", a[0])
+		}
 		if off.Wanted() {
 			return off.WriteBallot(cmd, p, id, ballot)
 		}

@@ -114,7 +114,8 @@ func checkNodesKeepIDs(ctx context.Context, cmd *cobra.Command, cl *client.Clien
 	}
 	if len(unknown) > 0 && cmd.Flag("yes").Value.String() != "true" {
 		return hint.Add(fmt.Errorf("%s, and the release of %s is unknown", rule, strings.Join(unknown, ", ")),
-			"run the command where each node's published address can be reached. Or ask the operator for the releases, and pass --yes")
+			"if a node has stopped for good, retire it: synod proposal create --action remove_node --arg node_id=ID --vote. "+
+				"Otherwise run the command where each node's published address can be reached, or ask the operator for the releases, and pass --yes")
 	}
 	return ctx.Err()
 }

@@ -51,7 +51,8 @@ func (r *userRemoval) read(c *cobra.Command, a []string) (client.Action, string,
 
 func (r *userRemoval) plan(ctx context.Context, c *cobra.Command, cl *client.Client, named client.Action) ([]client.Action, error) {
 	if cl == nil && r.cert == nil && !command.ConnOf(c).Given() {
-		return []client.Action{named}, nil // the request is written without a service to ask
+		return nil, hint.Add(command.Usagef(c, "no service is named, so the other certificates of the user's key cannot be found"),
+			"name the service with --context, or with --url and --service-cert")
 	}
 	if cl == nil {
 		ctx, dialed, done, err := command.ConnOf(c).Dial(ctx)
@@ -73,7 +74,14 @@ func (r *userRemoval) plan(ctx context.Context, c *cobra.Command, cl *client.Cli
 		r.cert = certificateOfUser(users, r.id)
 	}
 	if r.cert == nil && isLedger {
-		return []client.Action{named, {Name: wire.SetUserAction, Args: wire.Grant{UserID: wire.SpellUserID(r.id), Roles: []string{}}}}, nil
+		r.cert, err = command.CertificateOf(ctx, cl, r.id)
+	}
+	if err != nil {
+		return nil, err
+	}
+	if r.cert == nil && isLedger {
+		return nil, hint.Add(fmt.Errorf("nothing was proposed, because members do not know the key of %s, so its other certificates would keep their roles", r.id),
+			"pass the file of a certificate. To remove only this one, run: synod proposal create --action "+wire.SetUserAction+" --arg user_id="+r.id+" --arg 'roles=[]' --vote")
 	}
 	if r.cert == nil {
 		return []client.Action{named}, nil

@@ -89,6 +89,9 @@ func (f *founder) makeCharter(name string, body networkResource) error {
 // create sends the request body. The charter is made of the user's input wanted, so that nothing in it comes from the server.
 func (f *founder) create(ctx context.Context, cl *armclient.Client, at string, wanted, body networkResource, noWait bool, made *networkResource) error {
 	noCharter := f.makeCharter(path.Base(at), wanted)
+	if errors.Is(noCharter, charter.ErrOperatorVotes) {
+		return noCharter
+	}
 	if noCharter != nil && f.policyFile+f.out != "" {
 		return fmt.Errorf("make the charter: %w", noCharter)
 	}

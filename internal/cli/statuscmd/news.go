@@ -2,6 +2,7 @@ package statuscmd
 
 import (
 	"context"
+	"errors"
 
 	"synod/internal/member/changes"
 )
@@ -13,6 +14,13 @@ func (s *survey) readNews(ctx context.Context) error {
 	}
 	news, err := changes.SinceLastVisit(ctx, s.env.State(), s.client, s.own)
 	s.report.Passed = news.Passed
-	s.report.Warnings = append(s.report.Warnings, news.Unexplained...)
+	next := "Ask the other members, or audit the ledger. If the change is right, run: synod status --accept-changes"
+	if s.acceptsChanges && len(news.Unexplained) > 0 {
+		next = "You have accepted it"
+		err = errors.Join(err, changes.Accept(ctx, s.env.State(), s.client, news.Unexplained))
+	}
+	for _, change := range news.Unexplained {
+		s.warn("%s. %s", change, next)
+	}
 	return err
 }

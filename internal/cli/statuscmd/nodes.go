@@ -17,7 +17,7 @@ const versionsTimeout = time.Second
 // askNodes names the nodes whose release has a known vulnerability, and those that members have banned without retiring them.
 func (s *survey) askNodes(ctx context.Context) {
 	var affected []string
-	for _, n := range command.ServingNodes(ctx, s.client, versionsTimeout) {
+	for _, n := range command.ServingNodesWithBans(ctx, s.client, versionsTimeout) {
 		if n.IsBanned {
 			warning := "the join policy no longer allows the code or the firmware of node " + command.ShortID(n.ID) + ", but that node gets each new secret"
 			s.warn("%s", warning)

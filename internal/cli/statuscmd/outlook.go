@@ -16,6 +16,7 @@ import (
 	"synod/internal/consortium/margins"
 	"synod/internal/consortium/todo"
 	"synod/internal/crypto/identity"
+	"synod/internal/govwire"
 	"synod/internal/managed/model"
 	"synod/internal/member/ask"
 	"synod/internal/member/ending"
@@ -59,7 +60,12 @@ func (s *survey) readExpiry(ctx context.Context, network *client.Network) error 
 
 // readEnding adds the warnings about users and token issuers.
 func (s *survey) readEnding(ctx context.Context) error {
-	warnings, err := ending.Read(ctx, s.client, time.Now())
+	var err error
+	s.tokens, err = govwire.ReadTokens(ctx, s.client.Governance)
+	if err != nil {
+		return err
+	}
+	warnings, err := ending.ReadWith(ctx, s.client, s.tokens, time.Now())
 	for _, warning := range warnings {
 		s.warn("%s", warning.Text(time.Now()))
 		s.report.ending = append(s.report.ending, warning.Reason)

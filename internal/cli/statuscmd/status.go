@@ -18,6 +18,7 @@ import (
 	"synod/internal/consortium/rules"
 	"synod/internal/consortium/todo"
 	"synod/internal/crypto/attest/tdx"
+	"synod/internal/govwire"
 )
 
 const help = `Shows whether the service can commit writes, which nodes respond, when the
@@ -52,6 +53,8 @@ type survey struct {
 	conn *command.Conn
 	as   []string
 
+	acceptsChanges bool
+
 	showsNews bool              // else they stay for the next call
 	own       *x509.Certificate // of the user's first key, or nil
 	isLocked  bool              // that key needs a passphrase or a key helper
@@ -60,6 +63,7 @@ type survey struct {
 	known  *todo.Input  // what the list of tasks is made from
 	tdx    *tdx.Outlook // of the node that responds; nil on other platforms
 	rules  rules.Rules  // empty until the margins are read
+	tokens govwire.Tokens
 	report report
 
 	remedies []todo.Remedy
@@ -79,6 +83,7 @@ func New(env *command.Env) *cobra.Command {
 	f := c.Flags()
 	f.Lookup("timeout").Usage = "time limit"
 	f.StringArrayVar(&s.as, "as", nil, "show what waits for the member with this key; may be repeated")
+	f.BoolVar(&s.acceptsChanges, "accept-changes", false, "show the changes that no vote explains for the last time")
 	quiet := f.BoolP("quiet", "q", false, "print only the IDs of the proposals that wait for your vote")
 	c.RunE = func(cmd *cobra.Command, _ []string) error {
 		if !s.conn.Given() {
@@ -170,9 +175,9 @@ func (s *survey) askService(parent context.Context) error {
 	s.read(ctx, "seats", s.readSeats)
 	s.readTasks(ctx)
 	s.read(ctx, "expiry", func(ctx context.Context) error { return s.readExpiry(ctx, network) })
-	s.read(ctx, "expiry of users", s.readEnding)
+	s.read(ctx, "users and token issuers", s.readEnding)
 	s.read(ctx, "firmware", s.readFirmware)
-	s.read(ctx, "token issuers", s.readAudiences)
+	s.checkAudiences()
 	s.askNodes(ctx)
 	s.read(ctx, "keepers", s.readKeepers)
 	if err == nil && s.showsNews && s.report.Seats == nil { // the lines on seats say who can read

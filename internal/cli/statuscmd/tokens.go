@@ -1,7 +1,6 @@
 package statuscmd
 
 import (
-	"context"
 	"fmt"
 	"maps"
 	"slices"
@@ -11,21 +10,13 @@ import (
 	"synod/internal/ledgerapp/wire"
 )
 
-// readAudiences finds the token issuers whose tokens for other applications count too. A ledger has audiences of its own.
-func (s *survey) readAudiences(ctx context.Context) error {
+// checkAudiences finds the token issuers whose tokens for other applications count too. A ledger has audiences of its own.
+func (s *survey) checkAudiences() {
 	if s.known.Electorate == nil || strings.Contains(s.known.Electorate.Constitution, wire.SetIssuerAction) {
-		return nil
+		return
 	}
-	var trust struct {
-		Issuers map[string]struct {
-			Audiences   []string `json:"audiences"`
-			AutoRefresh bool     `json:"autoRefresh"`
-			Bundle      string   `json:"caCertBundleName"`
-		} `json:"issuers"`
-	}
-	err := s.client.Governance(ctx, "service/jwk", &trust)
-	for _, name := range slices.Sorted(maps.Keys(trust.Issuers)) {
-		issuer := trust.Issuers[name]
+	for _, name := range slices.Sorted(maps.Keys(s.tokens.Issuers)) {
+		issuer := s.tokens.Issuers[name]
 		if issuer.Audiences != nil {
 			continue
 		}
@@ -33,12 +24,11 @@ func (s *survey) readAudiences(ctx context.Context) error {
 		if issuer.AutoRefresh {
 			command += " --auto-refresh"
 		}
-		if issuer.Bundle != "" {
-			command += " --ca-bundle " + hint.Quote(issuer.Bundle)
+		if issuer.CACertBundleName != "" {
+			command += " --ca-bundle " + hint.Quote(issuer.CACertBundleName)
 		}
 		warning := fmt.Sprintf("nodes accept the tokens that %.200q issues for other applications, because members have set no audience", name)
 		s.warn("%s", warning)
 		s.offer(warning, command, "set_jwt_issuer")
 	}
-	return err
 }

@@ -106,14 +106,14 @@ func (c *check) compareIssuers() {
 	has := c.state.tokens
 	issuers := argsOf[issuer](c.charter.LedgerSetup, "set_jwt_issuer")
 	for _, name := range slices.Sorted(maps.Keys(has.Issuers)) {
-		if !slices.Contains(issuers, issuer{name, has.Issuers[name].AutoRefresh, has.Issuers[name].Bundle}) {
+		if !slices.Contains(issuers, issuer{name, has.Issuers[name].AutoRefresh, has.Issuers[name].CACertBundleName}) {
 			c.differs(StagePresent, FieldIssuers, "the issuer %s is not in the charter, or has other settings there", short(name))
 		}
 	}
 	bundles := argsOf[bundle](c.charter.LedgerSetup, "set_ca_cert_bundle")
-	for _, name := range slices.Sorted(maps.Keys(has.Bundles)) {
-		if !slices.Contains(bundles, bundle{name, has.Bundles[name]}) {
-			c.differs(StagePresent, FieldIssuers, "the CA certificates %s (SHA-256 %s) are not in the charter", short(name), sha256hex.Sum([]byte(has.Bundles[name])))
+	for _, name := range slices.Sorted(maps.Keys(has.CACertBundles)) {
+		if !slices.Contains(bundles, bundle{name, has.CACertBundles[name]}) {
+			c.differs(StagePresent, FieldIssuers, "the CA certificates %s (SHA-256 %s) are not in the charter", short(name), sha256hex.Sum([]byte(has.CACertBundles[name])))
 		}
 	}
 }

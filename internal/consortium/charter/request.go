@@ -7,6 +7,7 @@ import (
 	"encoding/base64"
 	"encoding/json"
 	"encoding/pem"
+	"errors"
 	"fmt"
 	"maps"
 	"regexp"
@@ -14,6 +15,7 @@ import (
 
 	"synod/internal/base/reboot"
 	"synod/internal/consortium/genesis"
+	"synod/internal/consortium/rules"
 	"synod/internal/crypto/anykey"
 	"synod/internal/crypto/identity"
 	"synod/internal/ledgerapp/wire"
@@ -49,6 +51,10 @@ type request struct {
 	EntraUsers   []genesis.EntraUser `json:"aadBasedSecurityPrincipals"`
 }
 
+// ErrOperatorVotes refuses a managed network whose operator member, which is active before any founder, would decide alone.
+var ErrOperatorVotes = errors.New("the constitution counts the vote of the operator, who could then decide alone until a founder has joined: " +
+	"build yours from the constitution managed, with synod constitution join managed")
+
 // FromRequest returns the charter of the network that a request to the management API creates. body
 // must be what the founder sends, and never what a server returns.
 func FromRequest(body []byte, o Options) (*Charter, error) {
@@ -60,6 +66,9 @@ func FromRequest(body []byte, o Options) (*Charter, error) {
 		return nil, fmt.Errorf("read the request: %w", err)
 	}
 	r := resource.Properties
+	if rules.Of(r.Constitution).Voting.CountsOperators() {
+		return nil, ErrOperatorVotes
+	}
 	n := genesis.Network{OwnConstitution: r.Constitution}
 	n.AfterReboot, err = reboot.Parse(r.AfterReboot)
 	if err != nil {

@@ -23,14 +23,8 @@ type state struct {
 	application  string // its digest, or ""
 	founding     founding.Answer
 	info         govwire.Info
-	tokens       struct {
-		Bundles map[string]string `json:"caCertBundles"`
-		Issuers map[string]struct {
-			AutoRefresh bool   `json:"autoRefresh"`
-			Bundle      string `json:"caCertBundleName"`
-		} `json:"issuers"`
-	}
-	sealing struct {
+	tokens       govwire.Tokens
+	sealing      struct {
 		Allowed bool   `json:"allowed"`
 		Key     string `json:"sealing_key"`
 	}

@@ -20,6 +20,9 @@ const (
 	Sandbox             Voting = "sandbox"
 )
 
+// CountsOperators reports whether a member with is_operator is known to have a vote like any other.
+func (v Voting) CountsOperators() bool { return v == Default || v == Veto || v == Sandbox }
+
 // ownResolve matches the usual ways in which a network's own text replaces the shipped function.
 var ownResolve = regexp.MustCompile(`^\s*(resolve\s*=|export\b.*\bresolve\b)`)
 

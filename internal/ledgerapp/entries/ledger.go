@@ -16,6 +16,7 @@ import (
 	"synod/client"
 	"synod/internal/base/ctxtime"
 	"synod/internal/base/hint"
+	"synod/internal/base/printable"
 	"synod/internal/crypto/trusted"
 	"synod/internal/ledgerapp/wire"
 	"synod/internal/net/transport"
@@ -53,6 +54,8 @@ func Open(ctx context.Context, s *client.Service, address string, timeout time.D
 	switch status := refusal(err).Status; {
 	case err == nil && l.about.LedgerType != "":
 		return l, nil
+	case status == http.StatusUnauthorized && tokenFault(err) != "":
+		err = fmt.Errorf("%w %s", err, tokenFault(err))
 	case status == http.StatusUnauthorized:
 		err = hint.Add(err, "name a user of the ledger with --as, SYNOD_USER or --token-file. An administrator adds users with `synod entry user add`")
 	case status == http.StatusNotFound, status == http.StatusMethodNotAllowed, err == nil, errors.As(err, new(*json.SyntaxError)):
@@ -105,6 +108,16 @@ func refusal(err error) *synod.Error {
 		return refused
 	}
 	return &synod.Error{}
+}
+
+// tokenFault returns why a node has refused the caller's token, or "". As in CCF, only the details say that.
+func tokenFault(err error) string {
+	for _, d := range refusal(err).Details {
+		if d.AuthPolicy == "jwt" && !strings.HasPrefix(d.Message, "Missing authorization header") {
+			return printable.OneLine(printable.Escape(d.Message))
+		}
+	}
+	return ""
 }
 
 // isGone reports whether a request has asked for what the members have let go.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/x509"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"net/http"
 	"net/url"
@@ -68,8 +69,11 @@ type Removal struct {
 	Key string
 }
 
-// RemoveUser takes all roles from a user, and waits for the commit. Unless keepsKey is set, it also ends the user's key,
-// if cert or the ledger says which that is. cert may be nil.
+// ErrKeyUnknown is the error for a removal that would leave the other certificates of a key their roles.
+var ErrKeyUnknown = errors.New("nothing was removed, because the ledger does not know the user's key, so other certificates of that key would keep their roles")
+
+// RemoveUser takes all roles from a user, and waits for the commit. Unless keepsKey is set, it also ends the key of
+// a certificate, which cert or the ledger must name. cert may be nil.
 // Unlike the route, it fails for an unknown ID: a typing error must not look like a removal.
 func (l *Ledger) RemoveUser(ctx context.Context, id string, cert *x509.Certificate, keepsKey bool) (Removal, error) {
 	r := Removal{User: wire.User{UserID: id}}
@@ -85,6 +89,9 @@ func (l *Ledger) RemoveUser(ctx context.Context, id string, cert *x509.Certifica
 	// After a renewal, the roles are with another certificate of the key.
 	if unknown != nil && (len(header) == 0 || refusal(unknown).Status != http.StatusNotFound) {
 		return r, unknown
+	}
+	if key == "" && !keepsKey && wire.IsFingerprint(id) {
+		return r, ErrKeyUnknown
 	}
 	res, err := l.Call(ctx, client.Request{Method: http.MethodDelete, Path: userPath(id), Header: header})
 	if err != nil {

@@ -27,6 +27,8 @@ type Checked struct {
 	*charter.Result
 	// Saved is the charter that was found for the service, or nil.
 	Saved *Saved
+	// ActivatedBefore is set if this machine has compared the service with its charter at an earlier activation.
+	ActivatedBefore bool
 
 	key       string
 	members   []charter.Own
@@ -83,7 +85,7 @@ type comparison func(*Saved) (*charter.Result, error)
 // the charters of older networks, for which it has reported the same key or address.
 func (c *Checked) checkKnown(compare comparison, rivals []*Saved) (err error) {
 	var warnings []string
-	activatedBefore := c.Saved == nil
+	c.ActivatedBefore = c.Saved == nil
 	c.Result, err = compare(c.Saved)
 	if err != nil {
 		return err
@@ -94,7 +96,7 @@ func (c *Checked) checkKnown(compare comparison, rivals []*Saved) (err error) {
 		}
 		return nil
 	}
-	if activatedBefore {
+	if c.ActivatedBefore {
 		c.Verdict = "you have activated in this service before, so the service is not compared with its charter again"
 	}
 	for _, rival := range rivals {

@@ -38,7 +38,7 @@ type visit struct {
 	// Failures counts the later calls that could not read the votes since then.
 	Failures int               `json:"failures,omitempty"`
 	Searched majority.Searches `json:"searched,omitempty"` // by these calls
-	// Unshown is what Refresh has found since.
+	// Unshown is what Refresh has found since. It also keeps the unexplained changes until the member accepts them.
 	Unshown News `json:"unshown,omitzero"`
 }
 
@@ -130,17 +130,35 @@ func pay(ctx context.Context, member state.Dir, cl *client.Client, own *x509.Cer
 	return next.tell(ctx, member, key, news, isShown), cmp.Or(err, unmoved, unnoted, result.Unread)
 }
 
-// unshownMax is the number of decisions that wait for a call of SinceLastVisit.
+// unshownMax is the number of decisions, and of unexplained changes, that wait for a call of SinceLastVisit.
 const unshownMax = 100
 
-// tell saves a visit, and returns the news.
+func newest(sentences []string) []string { return sentences[max(0, len(sentences)-unshownMax):] }
+
+// tell saves a visit, and returns the news. A script may be the only reader of this call, so the unexplained changes stay.
 func (last visit) tell(ctx context.Context, member state.Dir, key string, news News, isShown bool) News {
-	last.Unshown = News{}
+	last.Unshown = News{Unexplained: newest(news.Unexplained)}
 	if !isShown {
-		last.Unshown = News{news.Passed[max(0, len(news.Passed)-unshownMax):], slices.Compact(slices.Sorted(slices.Values(news.Unexplained)))}
+		last.Unshown.Passed = newest(news.Passed)
 	}
 	last.save(ctx, member, key)
 	return news
+}
+
+// Accept ends the repetition of some of News.Unexplained.
+func Accept(ctx context.Context, member state.Dir, cl *client.Client, unexplained []string) error {
+	key, err := client.ServiceIDOf(cl.ServiceCertificate())
+	if err != nil {
+		return err
+	}
+	var last visit
+	err = json.Unmarshal(member.LastVisit(key), &last)
+	if err != nil {
+		return fmt.Errorf("read your last visit: %w", err)
+	}
+	last.Unshown.Unexplained = slices.DeleteFunc(last.Unshown.Unexplained, func(change string) bool { return slices.Contains(unexplained, change) })
+	text, _ := json.Marshal(last) // it has only texts, numbers and bytes
+	return member.SaveVisit(ctx, key, text)
 }
 
 // moveBaseline takes the rules to which ballots lead, if these were counted by the baseline's own members and constitution.
@@ -207,6 +225,7 @@ func BeginVisits(ctx context.Context, member state.Dir, cl *client.Client, propo
 		return
 	}
 	first, _ := last.follow(ctx, Follower{Client: cl, Hardware: true}, key, earlier, w)
+	first.Unshown = last.Unshown
 	first.save(ctx, member, key)
 }
 
@@ -244,12 +263,12 @@ func (r Result) note(ctx context.Context, member state.Dir, cl *client.Client, a
 	return cmp.Or(member.NoteEarlier(ctx, cl, a.Committed, earlier), member.NoteDecided(ctx, cl, a.Committed, later...))
 }
 
-// readVisit returns the zero value unless a key has a visit with rows.
+// readVisit returns only the unshown news unless a key has a visit with rows.
 func readVisit(member state.Dir, key string) visit {
 	var last visit
 	err := json.Unmarshal(member.LastVisit(key), &last)
 	if err != nil || last.Anchor == nil || last.Root == nil || !last.Votes.HasRows {
-		return visit{}
+		return visit{Unshown: last.Unshown}
 	}
 	return last
 }
@@ -265,13 +284,13 @@ func findVisit(ctx context.Context, member state.Dir, cl *client.Client, key str
 		return last, earlier, err
 	}
 	for _, old := range earlier {
-		last = readVisit(member, old)
-		if last.Anchor != nil {
-			last.Votes = last.Votes.takenFrom(member.VisitCache(old))
-			return last, earlier, nil
+		before := readVisit(member, old)
+		if before.Anchor != nil {
+			before.Votes = before.Votes.takenFrom(member.VisitCache(old))
+			return before, earlier, nil
 		}
 	}
-	return visit{}, nil, nil
+	return last, nil, nil
 }
 
 // earlierKeys returns them newest first. On hardware, the node must not choose them: ballots of a copy would count.
@@ -320,7 +339,8 @@ func (last visit) judge(result Result, known *founding.Anchor, w *founding.Watch
 		covered := result.Cover(group, state.LastWrite(w, group)) && (group != founding.GroupJoinPolicy || len(result.Recoveries) == 0)
 		follows = follows && (accepted[group] == is[group] || (covered && len(result.Recoveries) == 0 && (isLater || accepted[group] == was[group])))
 		if !covered && was[group] != is[group] { // also if the anchor has it: a command with a member's key saves any
-			news.Unexplained = append(news.Unexplained, "no signed vote of a majority explains the change of the "+strings.ReplaceAll(group, "_", " ")+" since your last visit")
+			news.Unexplained = append(news.Unexplained, fmt.Sprintf("no signed vote of a majority explains the change of the %s between the transactions %s and %s",
+				strings.ReplaceAll(group, "_", " "), last.Anchor.Committed, w.Anchor.Committed))
 		}
 	}
 	return news, follows

@@ -12,6 +12,7 @@ import (
 	"synod/client"
 	"synod/internal/base/expiry"
 	"synod/internal/base/printable"
+	"synod/internal/govwire"
 	"synod/internal/node/nodewire"
 )
 
@@ -50,7 +51,16 @@ func (w Warning) Text(now time.Time) string {
 // Read returns the warnings, the most urgent first. Only the primary knows of ReasonIssuerKeys. With an error,
 // Read returns a part of them.
 func Read(ctx context.Context, c *client.Client, now time.Time) ([]Warning, error) {
-	all, err := readIssuers(ctx, c, now)
+	tokens, err := govwire.ReadTokens(ctx, c.Governance)
+	if err != nil {
+		return nil, err
+	}
+	return ReadWith(ctx, c, tokens, now)
+}
+
+// ReadWith is Read for a caller that has the issuers already.
+func ReadWith(ctx context.Context, c *client.Client, tokens govwire.Tokens, now time.Time) ([]Warning, error) {
+	all, err := readIssuers(ctx, c, tokens, now)
 	if err != nil {
 		return nil, err
 	}

@@ -12,6 +12,7 @@ import (
 	"synod/internal/base/expiry"
 	"synod/internal/base/hint"
 	"synod/internal/crypto/identity"
+	"synod/internal/govwire"
 	"synod/internal/node/nodewire"
 )
 
@@ -21,29 +22,18 @@ const failuresMin = 240
 
 // readIssuers is about issuers whose keys the primary fetches. A key has no end of its own, but issuers replace
 // their keys without notice, and the service then refuses all tokens until a fetch succeeds.
-func readIssuers(ctx context.Context, c *client.Client, now time.Time) (all []Warning, err error) {
-	var trust struct {
-		Bundles map[string]string `json:"caCertBundles"`
-		Issuers map[string]struct {
-			AutoRefresh bool   `json:"autoRefresh"`
-			Bundle      string `json:"caCertBundleName"`
-		} `json:"issuers"`
-	}
-	err = c.Governance(ctx, "service/jwk", &trust)
-	if err != nil {
-		return nil, err
-	}
+func readIssuers(ctx context.Context, c *client.Client, trust govwire.Tokens, now time.Time) (all []Warning, err error) {
 	used := map[string]bool{}
 	for _, issuer := range trust.Issuers {
 		if issuer.AutoRefresh {
-			used[issuer.Bundle] = true
+			used[issuer.CACertBundleName] = true
 		}
 	}
 	if len(used) == 0 {
 		return nil, nil
 	}
 	for _, name := range slices.Sorted(maps.Keys(used)) {
-		last := lastToEnd(trust.Bundles[name])
+		last := lastToEnd(trust.CACertBundles[name])
 		if last != nil && expiry.CertificateSoon(last, now) {
 			all = append(all, Warning{
 				ID: plain("bundle " + name), Reason: ReasonIssuerBundle, Subject: plain(fmt.Sprintf("the CA bundle %.80q of a token issuer", name)), End: last.NotAfter,

@@ -305,23 +305,11 @@ func (c *copier) script() error {
 
 // tokens copies issuers, their keys and the CA bundles.
 func (c *copier) tokens() error {
-	var trust struct {
-		Issuers map[string]struct {
-			Audiences   []string `json:"audiences"`
-			AutoRefresh bool     `json:"autoRefresh"`
-			CABundle    *string  `json:"caCertBundleName"`
-		} `json:"issuers"`
-		Keys map[string][]struct {
-			PublicKey  string  `json:"publicKey"`
-			Issuer     string  `json:"issuer"`
-			Constraint *string `json:"constraint"`
-		} `json:"keys"`
-		CABundles map[string]string `json:"caCertBundles"`
-	}
-	if err := c.read(c.ctx, "service/jwk", &trust); err != nil {
+	trust, err := govwire.ReadTokens(c.ctx, c.read)
+	if err != nil {
 		return err
 	}
-	for name, text := range trust.CABundles {
+	for name, text := range trust.CACertBundles {
 		if err := c.json(tables.CACertBundles, name, text); err != nil {
 			return err
 		}
@@ -331,8 +319,8 @@ func (c *copier) tokens() error {
 		if meta.Audiences != nil {
 			row["audiences"] = meta.Audiences
 		}
-		if meta.CABundle != nil {
-			row["ca_cert_bundle_name"] = *meta.CABundle
+		if meta.CACertBundleName != "" {
+			row["ca_cert_bundle_name"] = meta.CACertBundleName
 		}
 		if err := c.json(tables.JWTIssuers, issuer, row); err != nil {
 			return err

@@ -116,6 +116,11 @@ func EarlierCertificates(name string, publicKey []byte) ([]*x509.Certificate, er
 	return readCertificates(Locate(name).prefix+earlierSuffix, name, publicKey)
 }
 
+// EarlierOf is EarlierCertificates for a file with a user's certificate.
+func EarlierOf(file string, cert *x509.Certificate) ([]*x509.Certificate, error) {
+	return EarlierCertificates(strings.TrimSuffix(file, userSuffix), cert.RawSubjectPublicKeyInfo)
+}
+
 // readCertificates returns the certificates of a file that may be missing. One for another key would take that user's
 // rights, or give them away, so it is an error.
 func readCertificates(file, name string, publicKey []byte) ([]*x509.Certificate, error) {
