@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"synod"
+	"synod/internal/base/tuple"
 )
 
 // ListOptions select a page of a map. A key must satisfy all of Prefix, From and To that are not nil.
@@ -102,7 +103,7 @@ func (m Map[K, V]) bounds(o ListOptions[K]) (bounds, error) {
 	b := bounds{from: prefix, to: endOfPrefix(prefix), reverse: o.Reverse}
 	if _, tuples := any(o.Prefix).(*Tuple); tuples && prefix != nil {
 		// The bytes of {"a"} also begin those of {"a\x00"}, which does not have this prefix.
-		b.to = slices.Concat(prefix, []byte{tupleEscape})
+		b.to = slices.Concat(prefix, []byte{tuple.Escape})
 	}
 	if bytes.Compare(from, b.from) > 0 {
 		b.from = from
