@@ -36,6 +36,7 @@ func TestDeployRefusesWhileAnOldNodeServes(t *testing.T) {
 	const (
 		plain    = `{"metadata":{"endpoints":{}}}`
 		database = `{"metadata":{"endpoints":{}},"modules":[{"name":"/synod/db.js"}]}`
+		helpers  = `{"metadata":{"endpoints":{}},"modules":[{"name":"/synod/db.js","module":"ccf.rows1.json(1)"}]}`
 		feed     = `{"metadata":{"endpoints":{"/x":{"get":{"openapi":{"x-synod-feed":{"maps":["a"],"event":"f"}}}}}}}`
 		trusted  = `"node_id":"b","status":"Trusted"`
 		old      = "synod-0.5.0"
@@ -46,6 +47,8 @@ func TestDeployRefusesWhileAnOldNodeServes(t *testing.T) {
 	for name, c := range map[string]struct{ bundle, asked, other, row, want string }{
 		"new nodes":             {database, serve.Version, "synod-0.10.0", trusted, accepted},
 		"last release":          {database, "synod-0.6.0", "synod-0.6.0", trusted, accepted},
+		"helpers, last release": {helpers, serve.Version, "synod-0.6.0", trusted, "it uses synod:db. But node b runs synod-0.6.0"},
+		"helpers, new nodes":    {helpers, serve.Version, serve.Version, trusted, accepted},
 		"CCF without needs":     {plain, ccf, ccf, trusted, accepted},
 		"silent, without needs": {plain, serve.Version, "", trusted, accepted},
 		"CCF asked":             {feed, ccf, serve.Version, trusted, "runs ccf-7.0.1; nothing was proposed"},

@@ -63,12 +63,13 @@ func servesSample(ctx context.Context, c *client.Client) error {
 // meetsNeeds returns an error if the nodes are too old for the bundle that a constitution installs. The management API
 // knows only the name of a chosen release, and a Kubernetes resource does not pass through it.
 func meetsNeeds(ctx context.Context, c *client.Client, constitution []byte) error {
-	if !bytes.Contains(constitution, []byte(nodeneeds.Extension)) {
+	list := nodeneeds.In(constitution)
+	if len(list) == 0 {
 		return nil
 	}
 	var version nodewire.Version
 	_, err := c.Get(ctx, "/node/version", &version)
-	if err == nil && nodeneeds.Lacking(version.CCFVersion) {
+	if err == nil && list.IsLackedBy(version.CCFVersion) {
 		err = &model.Error{
 			Code: model.CodeInvalidContent, Target: model.TargetApplication,
 			Message: "The nodes run " + version.CCFVersion + ", which is too old for this application. Delete the network, and create it with a later release or another application.",

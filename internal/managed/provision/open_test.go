@@ -26,6 +26,8 @@ func TestAnExampleDoesNotOpenOnNodesThatAreTooOld(t *testing.T) {
 	}{
 		{"synod-0.3.0", `{"x-synod-needs":["range"]}`, true},
 		{"synod-0.6.0", `{"x-synod-needs":["range"]}`, false},
+		{"synod-0.6.0", `{"x-synod-needs":["range", "rows1"]}`, true},
+		{"synod-0.7.0", `{"x-synod-needs":["range", "rows1"]}`, false},
 		{"synod-0.3.0", `{}`, false},
 	} {
 		input := testkit.Must(FoundersInput(w.net.Desired, Entra{}))

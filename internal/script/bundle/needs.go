@@ -20,10 +20,18 @@ func (b *Bundle) Needs() (nodeneeds.List, error) {
 	if slices.ContainsFunc(b.Modules, Module.usesSavepoints) {
 		list = list.With(nodeneeds.Savepoints)
 	}
+	if slices.ContainsFunc(b.Modules, Module.usesRows1) {
+		list = list.With(nodeneeds.Rows1)
+	}
 	for _, m := range b.Modules {
 		list = list.With(m.callsOfNode()...)
 	}
 	return list, err
+}
+
+// usesRows1 is false for the synod:db of a bundle that 0.6.0 has built.
+func (m Module) usesRows1() bool {
+	return strings.TrimPrefix(m.Name, "/") == db.Module && strings.Contains(m.Source, "ccf.rows1")
 }
 
 // markNeeds writes the needs into each endpoint, where they can be read after a deploy.

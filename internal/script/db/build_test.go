@@ -70,7 +70,7 @@ func TestBuildNamesMistakes(t *testing.T) {
 		"src/jobs.js: its jobs never run": {"src/jobs.js": imports},
 		"needs this path for jobs":        {"src/app.js": imports, "app.json": manifest("/synod/jobs/x")},
 		"require cannot load synod:db":    {"src/app.js": `require("synod:db")`},
-		"synod:db needs ranges":           {"src/app.js": imports + `delete Object.getPrototypeOf(ccf.kv.t).range; table("t", { key: (r) => r })`},
+		"synod:db needs ccf.rows1":        {"src/app.js": imports + `delete ccf.rows1; table("t", { key: (r) => r })`},
 	} {
 		texts["src/app.js"] += handler
 		var warnings []string

@@ -59,10 +59,10 @@ func TestCursorBelongsToOneOrder(t *testing.T) {
 		"other fields change":      {withNotes, "0", false},
 		"only the module changes":  {inEuros, "0", false},
 	} {
-		for _, release := range []string{"0.5.0", "this release"} {
+		for _, release := range []string{"0.6.0", "this release"} {
 			t.Run(name+" since "+release, func(t *testing.T) {
 				first := prices(t, inEuros, "")
-				if release == "0.5.0" {
+				if release == "0.6.0" {
 					first = withModuleOf(release, first)
 				}
 				s := start(t, first)
@@ -94,13 +94,13 @@ func TestCursorBelongsToOneOrder(t *testing.T) {
 	}
 }
 
-func TestRollbackTo050ReadsAllRowsAndRefusesMarkedCursors(t *testing.T) {
+func TestRollbackTo060ReadsAllRowsAndContinuesCursors(t *testing.T) {
 	s := start(t, prices(t, inEuros, ""))
 	s.eval(`[t.insertMany(Array.from({ length: 30 }, (_, i) => ({ id: i, price: 7 })))]`).Expect(200)
 	cursor := s.eval(`t.by.price.list({ limit: 10 }).cursor`).Body()
-	s.deploy(t, withModuleOf("0.5.0", prices(t, inEuros, "")))
+	s.deploy(t, withModuleOf("0.6.0", prices(t, inEuros, "")))
 	s.eval(`[t.delete(29), t.by.price.list().items.length, t.sums.price.get(7)]`).ExpectBody(`[true,29,{"sum":406,"count":29}]`)
-	s.eval(`t.by.price.list({ after: `+cursor+` })`).ExpectError(400, "InvalidInput")
+	s.eval(`t.by.price.list({ after: ` + cursor + ` }).items.length`).ExpectBody("19")
 }
 
 // To change a key, the guide copies the rows to a new table, whose indexes will have the same names.
@@ -110,16 +110,4 @@ func TestCursorIsRefusedByTheSameIndexOfAnotherTable(t *testing.T) {
 	for _, view := range []string{"by.price", "sums.price"} {
 		s.eval(`t[1].`+view+`.list({ after: t[0].`+view+`.list({ limit: 1 }).cursor }).items.length`).ExpectError(400, "StaleCursor")
 	}
-}
-
-func TestCursorEndsWithAnotherDeclarationOf050(t *testing.T) {
-	const falling = `indexes: { price: (r) => -r.price }`
-	s := start(t, prices(t, inEuros, ""))
-	s.eval(thirtyRows).Expect(200)
-	s.step("count").ExpectBody(hasMore)
-	s.deploy(t, withModuleOf("0.5.0", prices(t, falling, "")))
-	s.finish("table.t")
-	s.deploy(t, prices(t, falling, ""))
-	s.finish("table.t")
-	s.step("count").ExpectError(500, "StaleCursor")
 }

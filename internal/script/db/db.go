@@ -8,7 +8,7 @@ const (
 	// Module is its name in a bundle.
 	Module = "synod/db.js"
 	// Version is what members see beside the module's digest. Raise it if a release changes the sources.
-	Version = "1.2.0"
+	Version = "1.3.0"
 )
 
 // Sources has the TypeScript files. The entry is src/main.ts.

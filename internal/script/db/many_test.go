@@ -10,15 +10,15 @@ const withAllViews = `{ key: ["id"], indexes: { code: { key: ["code"], unique: t
 
 // storedMaps is the expression for all that a table has stored.
 func storedMaps(table string) string {
-	return `["", "#by.code", "#by.shop", "#by.path", "#sums.total", "#sums.all", "#state"].map((map) =>
+	return `["", "#by.code", "#by.shop", "#by.path", "#sums.total", "#sums.all"].map((map) =>
 		ccf.kv["` + table + `" + map].range({ limit: 1000 }).map((entry) => entry.map((b) => new Uint8Array(b).toHex())))`
 }
 
-func TestManyRowsAreStoredAsSingleOnesOf050(t *testing.T) {
+func TestManyRowsAreStoredAsSingleOnesOf060(t *testing.T) {
 	const rows = `Array.from({ length: 400 }, (_, i) => ({ id: i % 130, code: i % 3 ? "c\0" + i : undefined, n: i % 7 ? i : -0,
 		shop: [null, "ä", -0, 2.5, "s" + i][i % 5], open: i % 2 === 0, tags: i % 4 ? [i] : [] }))`
 	b := console(t, `const t = table("t", `+withAllViews+`)`)
-	released, s := start(t, withModuleOf("0.5.0", b)), start(t, b)
+	released, s := start(t, withModuleOf("0.6.0", b)), start(t, b)
 	released.eval(rows + `.map(t.put)`).Expect(200)
 	s.eval(`[t.putMany(` + rows + `)]`).Expect(200)
 	s.eval(storedMaps("t")).ExpectBody(released.eval(storedMaps("t")).Body())

@@ -32,16 +32,18 @@ func patched(t *testing.T, b *bundle.Bundle, text, replacement string) *bundle.B
 }
 
 // modelBundle has small steps, so that a few rows reach each boundary. It also has
-// the module of release 0.4.0, since a rollback may bring that back.
+// the module of release 0.6.0, since a rollback may bring that back.
 func modelBundle(t *testing.T) *bundle.Bundle {
 	t.Helper()
-	release := testkit.Must(bundle.Parse(testkit.Must(os.ReadFile("testdata/release-0.4.0/bundle.json"))))
+	release := testkit.Must(bundle.Parse(testkit.Must(os.ReadFile("testdata/release-0.6.0/bundle.json"))))
 	released := patched(t, release, "STEP_ROWS = 100", "STEP_ROWS = 5").Texts()[db.Module]
 
 	b := patched(t, build(t, "testdata/model"), "STEP_ROWS = 100", "STEP_ROWS = 5")
 	b = patched(t, b, "GROUPS_AT_ONCE = 64", "GROUPS_AT_ONCE = 1")
-	entry := &b.Modules[slices.IndexFunc(b.Modules, func(m bundle.Module) bool { return m.Name == "app.js" })]
-	entry.Source = `import * as released from "released.js"; ` + entry.Source
+	for _, name := range []string{"app.js", "odd.js"} {
+		entry := &b.Modules[slices.IndexFunc(b.Modules, func(m bundle.Module) bool { return m.Name == name })]
+		entry.Source = `import * as released from "released.js"; ` + entry.Source
+	}
 	b.Modules = append(b.Modules, bundle.Module{Name: "released.js", Source: released})
 	return b
 }
@@ -92,9 +94,9 @@ var plantedFaults = []struct {
 	text, replacement string
 }{
 	{"rows are rewritten although one fails", 1, "if (!found) return true;", "return true;"},
-	{"the check does not ask the schema", 5, "!state.withoutSchema);", "false);"},
+	{"the check does not ask the schema", 5, "upgraderOf(table2, !state.withoutSchema)", "upgraderOf(table2, false)"},
 	{"a read does not ask the schema", 7, "withSchema = table2.key.fields !== void 0", "withSchema = false"},
-	{"the job stores the schema's output", 1, "table2.validate(JSON.parse(JSON.stringify(row)))", "Object.assign(row, table2.validate(row))"},
+	{"the job stores the schema's output", 1, "table2.validate(fill(JSON.parse(json), table2.defaults));", "json = exactJSON(table2.validate(JSON.parse(json)));"},
 	{"an upgrade may change the key", 3, "checkSameKey(table2, hexOf(key), row);\n  if (withSchema", "if (withSchema"},
 	{"other code continues a half-done job", 7, "table2.hasFunctions || !stored.visited", "table2.hasFunctions"},
 	{"a changed helper is not noticed", 4, "table2.hasFunctions || !stored.visited", "!stored.visited"},
@@ -122,11 +124,10 @@ var plantedFaults = []struct {
 	{"an undefined prefix lists all rows", 1, `"prefix" in options`, "false"},
 	{"a cursor overrides a bound that has moved", 3, "if (next > span.from)", ""},
 	{"a follower misses the rewrite", 1, "rewritten && !lacksUpgrade(table2, from, version)", "rewritten"},
-	{"a rewrite of 0.4.0 counts as one version", 14, "from = 1 }", "from = Math.max(1, version - 1) }"},
-	{"entries of an unknown index stay", 1, "!(id in after)", "false"},
 	{"a cursor outlives a rebuild", 1, "if (status.moved) return;", "return;"},
 	{"a savepoint undoes nothing", 1, "synchronousDepth--;", "synchronousDepth--; keep = true;"},
-	{"an empty group stays", 1, "else if (count === 0)", "else if (false)"},
+	{"the node writes while the job is under way", 1, "!state.visited || state.plain", "state.plain"},
+	{"the node does not learn which indexes are being built", 1, "isRewrite, building }", "isRewrite }"},
 	{"a group is cut off", 1, "shards.length - SHARDS", "shards.length - 1"},
 	{"a page repeats its last item", 1, "layout.next(position)", "position"},
 }

@@ -57,6 +57,11 @@ const (
 	promiseRejected  = 2
 )
 
+const (
+	classObject = 1 // JS_CLASS_OBJECT
+	typedUint8  = 2 // JS_TYPED_ARRAY_UINT8
+)
+
 // JS_GetOwnPropertyNames
 const (
 	ownStringNames   = 1<<0 | 1<<4 // JS_GPN_STRING_MASK | JS_GPN_ENUM_ONLY
@@ -130,6 +135,8 @@ func abiChecks(v *vm) []abiCheck {
 		{"throw 1", evalGlobal, is(valExc)},
 		{"try { throw new InternalError() } catch (e) { e instanceof InternalError }", evalGlobal, is(valTrue)},
 		{"({})", evalGlobal, isObject},
+		{"({})", evalGlobal, func(o value) bool { return v.g.GetClassID(o) == classObject }},
+		{"new Uint8Array(1)", evalGlobal, func(o value) bool { return v.g.TypedArrayType(o) == typedUint8 }},
 		{"'a'", evalGlobal, isString},
 		{"'a'.repeat(20000) + 'b'.repeat(20000)", evalGlobal, isString},
 		{"Symbol()", evalGlobal, counted},

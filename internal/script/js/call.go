@@ -62,6 +62,8 @@ type call struct {
 	permit permission // what access gives for table
 	stored []byte     // the last large value that the script has read
 
+	work int // of the functions of ccf.rows1 since the last look at the time limit; see spend
+
 	finalHeaders int  // calls of setFinalHeader
 	notJSON      bool // request.body.json() has thrown
 

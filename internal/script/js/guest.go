@@ -61,6 +61,12 @@ type guest interface {
 	EvalFunction(ctx int32, fn value) value
 	ModuleNamespace(ctx, module int32) value
 	GetProperty(ctx int32, obj value, atom int32) value
+	GetPropertyUint32(ctx int32, obj value, index int32) value
+	GetPrototype(ctx int32, obj value) value
+	GetClassID(v value) int32
+	GetClassProto(ctx, class int32) value
+	// IsArray does not look through a proxy.
+	IsArray(v value) int32
 	HasProperty(ctx int32, obj value, atom int32) int32
 	FreeAtom(ctx, atom int32)
 	SetPropertyUint32(ctx int32, obj value, index int32, v value) int32

@@ -129,6 +129,15 @@ func (t *translated) HasProperty(ctx int32, obj value, atom int32) int32 {
 	return t.m.XJS_HasProperty(ctx, obj, atom)
 }
 func (t *translated) FreeAtom(ctx, atom int32) { t.m.XJS_FreeAtom(ctx, atom) }
+func (t *translated) GetPropertyUint32(ctx int32, obj value, index int32) value {
+	return t.m.XJS_GetPropertyUint32(ctx, obj, index)
+}
+
+func (t *translated) GetPrototype(ctx int32, obj value) value { return t.m.XJS_GetPrototype(ctx, obj) }
+func (t *translated) GetClassID(v value) int32                { return t.m.XJS_GetClassID(v) }
+func (t *translated) GetClassProto(ctx, class int32) value    { return t.m.XJS_GetClassProto(ctx, class) }
+func (t *translated) IsArray(v value) int32                   { return t.m.XJS_IsArray(v) }
+
 func (t *translated) SetPropertyUint32(ctx int32, obj value, index int32, v value) int32 {
 	return t.m.XJS_SetPropertyUint32(ctx, obj, index, v)
 }

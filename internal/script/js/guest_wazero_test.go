@@ -307,6 +307,22 @@ func (i *interpreted) HasProperty(ctx int32, obj value, atom int32) int32 {
 
 func (i *interpreted) FreeAtom(ctx, atom int32) { i.call("JS_FreeAtom", u(ctx), u(atom)) }
 
+func (i *interpreted) GetPropertyUint32(ctx int32, obj value, index int32) value {
+	return i.value("JS_GetPropertyUint32", u(ctx), u(obj), u(index))
+}
+
+func (i *interpreted) GetPrototype(ctx int32, obj value) value {
+	return i.value("JS_GetPrototype", u(ctx), u(obj))
+}
+
+func (i *interpreted) GetClassID(v value) int32 { return i.int("JS_GetClassID", u(v)) }
+
+func (i *interpreted) GetClassProto(ctx, class int32) value {
+	return i.value("JS_GetClassProto", u(ctx), u(class))
+}
+
+func (i *interpreted) IsArray(v value) int32 { return i.int("JS_IsArray", u(v)) }
+
 func (i *interpreted) SetPropertyUint32(ctx int32, obj value, index int32, v value) int32 {
 	return i.int("JS_SetPropertyUint32", u(ctx), u(obj), u(index), u(v))
 }

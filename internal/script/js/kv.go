@@ -164,10 +164,9 @@ var tableOps = []tableOp{
 		if !ok1 || !ok2 {
 			return v.throw(typeError, "Arguments must be ArrayBuffers")
 		}
-		if c.written += len(key) + len(val); c.written > writtenMax {
-			return v.throw(internalError, "%s", tooMuch(c.written))
+		if !v.countWrite(c, len(key)+len(val)) {
+			return valExc, false
 		}
-		v.countWrites(c.written)
 		v.outsideDo(func() { c.tx.Put(table, key, val) })
 		return v.g.DupValue(v.ctx, a.this), true
 	}},
@@ -189,7 +188,14 @@ var tableOps = []tableOp{
 
 // kvOps are the methods of ccf.kv's tables.
 var kvOps = opsOf("kv.", func(v *vm, c *call, a args, op *tableOp, table string) (value, bool) {
-	p := c.permit
+	if !v.permits(c, op.method, table, c.permit, op.need) {
+		return valExc, false
+	}
+	return op.call(v, c, a, c.tx, table)
+})
+
+// permits checks one use of a table, for which the call's access gives p; false means that it threw.
+func (v *vm) permits(c *call, method, table string, p, need permission) bool {
 	if c.unit != nil { // a test also arranges what members have voted for
 		p |= permissionFor(GovReadWrite, table)
 	}
@@ -197,14 +203,26 @@ var kvOps = opsOf("kv.", func(v *vm, c *call, a args, op *tableOp, table string)
 	if c.space != nil && p != permitNone {
 		v.outsideDo(func() { p, why = c.space.restricted(table, p, why) })
 	}
-	if p&op.need == 0 {
-		return v.throw(typeError, "%s", deniedText(op.method, table, p, c.access, why))
+	if p&need == 0 {
+		v.throw(typeError, "%s", deniedText(method, table, p, c.access, why))
+		return false
 	}
-	if op.need == permitWrite {
+	if need == permitWrite {
 		c.wrote = true
 	}
-	return op.call(v, c, a, c.tx, table)
-})
+	return true
+}
+
+// countWrite counts bytes that the call is about to write; false means that it threw.
+func (v *vm) countWrite(c *call, bytes int) bool {
+	c.written += bytes
+	if c.written > writtenMax {
+		v.throw(internalError, "%s", tooMuch(c.written))
+		return false
+	}
+	v.countWrites(c.written)
+	return true
+}
 
 func (op *tableOp) call(v *vm, c *call, a args, r app.Reader, table string) (value, bool) {
 	if op.method != "size" && !a.want(op.length) {

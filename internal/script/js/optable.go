@@ -4,7 +4,7 @@ package js
 // is the object within `ccf`, a dot and the member.
 func hostTable() []hostOp {
 	var t []hostOp
-	for _, part := range [][]hostOp{kvOps, pastOps, historicalOps, converterOps, requestOps, rpcOps, savepointOps, consoleOps, caughtOps, cryptoOps, symmetricOps, govOps, applyOps, {tcbOp, traceOp, unitOp, hostOpOfSpace, verifySNPOp, verifyEvidenceOp, ecdhOp, defineOp}} {
+	for _, part := range [][]hostOp{kvOps, pastOps, historicalOps, converterOps, requestOps, rpcOps, savepointOps, rowsOps, consoleOps, caughtOps, cryptoOps, symmetricOps, govOps, applyOps, {tcbOp, traceOp, unitOp, hostOpOfSpace, verifySNPOp, verifyEvidenceOp, ecdhOp, defineOp}} {
 		t = append(t, part...)
 	}
 	return t

@@ -167,6 +167,7 @@
 
   ccf.rpc = part('rpc', 'holdUntilCommitted', 'setApplyWrites', 'setClaimsDigest', 'setFinalHeader');
   ccf.savepoint = part('savepoint', 'begin', 'end', 'hasPendingJobs');
+  ccf.rows1 = part('rows1', 'json', 'encode', 'decode', 'write', 'store', 'trial', 'page', 'visit');
   ccf.symmetric = part('symmetric', 'digest', 'hmac', 'verifyHmac', 'hkdf', 'pbkdf2', 'encrypt', 'decrypt');
   ccf.keyAgreement = part('keyAgreement', 'ecdh');
   ccf.consensus = part('consensus', 'getLastCommittedTxId', 'getStatusForTxId', 'getViewForSeqno');

@@ -51,6 +51,7 @@ const (
 	atomLength
 	atomSeqNo
 	atomThen
+	atomToJSON
 	atomFrom // from here to atomLimit: the options of range
 	atomTo
 	atomReverse
@@ -58,7 +59,7 @@ const (
 	atomCount
 )
 
-var atomNames = [atomCount]string{"stack", "body", "headers", "statusCode", "_map_name", "length", "_seqno", "then", "from", "to", "reverse", "limit"}
+var atomNames = [atomCount]string{"stack", "body", "headers", "statusCode", "_map_name", "length", "_seqno", "then", "toJSON", "from", "to", "reverse", "limit"}
 
 // headroom is free memory that a snapshot contains, so that an ordinary
 // request need not grow the memory.

@@ -37,6 +37,7 @@ func TestReferenceMatchesTheCCFObject(t *testing.T) {
 			}
 			switch {
 			case has(name):
+			case strings.HasPrefix(name, "rows1."): // only for synod:db, which has their types
 			case has("crypto." + name):
 				if at == ccfcalls.Endpoint {
 					aliases = append(aliases, refpage.Code("ccf."+name))
@@ -50,7 +51,7 @@ func TestReferenceMatchesTheCCFObject(t *testing.T) {
 	b.WriteString("\n## Members\n\n")
 	app[slices.IndexFunc(app, object)].write(&b)
 	b.WriteString("\nOlder names of functions of `ccf.crypto`: " + strings.Join(aliases, ", ") + ".\n")
-	b.WriteString("\n## Members for constitutions\n\nOnly the function `apply` of a constitution has these. Constitutions have neither `ccf.attestation`, `ccf.historical`, `ccf.keyAgreement`, `ccf.rpc`, `ccf.savepoint`, `ccf.symmetric` nor\n`ccf.consensus`.\n\n")
+	b.WriteString("\n## Members for constitutions\n\nOnly the function `apply` of a constitution has these. Constitutions have neither `ccf.attestation`, `ccf.historical`, `ccf.keyAgreement`, `ccf.rows1`, `ccf.rpc`, `ccf.savepoint`, `ccf.symmetric` nor\n`ccf.consensus`.\n\n")
 	governance[0].write(&b)
 	tablesOf(&b)
 	b.WriteString("\n## Types\n")

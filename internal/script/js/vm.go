@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"synod/internal/script/js/engine"
+	"synod/internal/script/rows"
 )
 
 // scratchSize is the length of the buffer in linear memory that short texts
@@ -71,6 +72,9 @@ type vm struct {
 	// baseline says that a realm is being built, with a fixed clock and no
 	// randomness, so that equal builds give equal memories.
 	baseline bool
+	// described is the table that a function of ccf.rows1 has got last, and description is its text.
+	described   *rows.Table
+	description string
 }
 
 // trap is a fault of the engine or a stop by its watchdog: the instance is

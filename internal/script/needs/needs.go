@@ -3,6 +3,7 @@ package needs
 import (
 	"encoding/json"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -17,6 +18,7 @@ const (
 	Range       = "range"
 	FeedEvent   = "feed-event"
 	Savepoints  = "savepoints"
+	Rows1       = "rows1"
 	Hold        = "hold"
 	Attestation = "attestation"
 	ECDH        = "ecdh"
@@ -34,6 +36,7 @@ var known = []need{
 	{Range, "range() of ccf.kv, as synod:db does", release{0, 6, 0}},
 	{FeedEvent, "a feed's event function", release{0, 6, 0}},
 	{Savepoints, "atomic, insertMany or putMany of synod:db", release{0, 6, 0}},
+	{Rows1, "synod:db", release{0, 7, 0}},
 	{Hold, "ccf.rpc.holdUntilCommitted", release{0, 7, 0}},
 	{Attestation, "ccf.attestation", release{0, 7, 0}},
 	{ECDH, "ECDH", release{0, 7, 0}},
@@ -44,12 +47,7 @@ func (n need) isLackedBy(version string) bool {
 	return IsCCF(version) || isRelease && r.IsBefore(n.since)
 }
 
-// Lacking reports whether a version, or the name of a release, is known to lack all needs.
-func Lacking(version string) bool {
-	return !slices.ContainsFunc(known, func(n need) bool { return !n.isLackedBy(version) })
-}
-
-// LackingAny reports whether it is known to lack one of them.
+// LackingAny reports whether a version, or the name of a release, is known to lack a need.
 func LackingAny(version string) bool {
 	return slices.ContainsFunc(known, func(n need) bool { return n.isLackedBy(version) })
 }
@@ -72,6 +70,18 @@ func Of(metadata []byte) (List, error) {
 		}
 	}
 	return stated.With(), nil
+}
+
+// marks matches an endpoint's needs, also where the bundle's JSON is a string in a script.
+var marks = regexp.MustCompile(Extension + `[\\"\s]*:\s*\[([^\]]*)\]`)
+
+// In returns the needs of a bundle that is a part of some text, such as a constitution that installs it.
+func In(text []byte) List {
+	var stated List
+	for _, found := range marks.FindAllSubmatch(text, -1) {
+		stated = append(stated, strings.FieldsFunc(string(found[1]), func(r rune) bool { return strings.ContainsRune("\\\", \t\r\n", r) })...)
+	}
+	return stated.With()
 }
 
 func ofEndpoint(openapi json.RawMessage) List {

@@ -40,8 +40,8 @@ func TestANewNeedExcludesEarlierNodes(t *testing.T) {
 		{"spring", false, false, false},
 		{"", false, false, false},
 	} {
-		got := []bool{list.IsLackedBy(c.version), LackingAny(c.version), List{Range}.IsLackedBy(c.version), Lacking(c.version), Known(c.version)}
-		want := []bool{c.lacksTimers, c.lacksTimers, c.lacksRange, c.lacksRange, c.known}
+		got := []bool{list.IsLackedBy(c.version), LackingAny(c.version), List{Range}.IsLackedBy(c.version), Known(c.version)}
+		want := []bool{c.lacksTimers, c.lacksTimers, c.lacksRange, c.known}
 		if !slices.Equal(got, want) {
 			t.Errorf("%q: got %v, want %v", c.version, got, want)
 		}

@@ -15,9 +15,6 @@ let synchronousDepth = 0
 
 export function atomic(action: () => unknown): unknown {
   checkType('The argument of atomic', action, 'function')
-  if (!ccf.savepoint) {
-    throw new Error('atomic, insertMany and putMany need savepoints, which Synod up to 0.5.0 lacks. Upgrade the nodes.')
-  }
   if (!(action instanceof AsyncFunction)) return runAtOnce(action)
   if (synchronousDepth > 0) throw new TypeError('An async function in atomic needs async in the outer atomic too.')
   return runAlone(action)
@@ -25,7 +22,7 @@ export function atomic(action: () => unknown): unknown {
 
 function runAtOnce(action: () => unknown): unknown {
   let keep = false
-  ccf.savepoint!.begin()
+  ccf.savepoint.begin()
   synchronousDepth++
   try {
     const result = action()
@@ -34,7 +31,7 @@ function runAtOnce(action: () => unknown): unknown {
     return result
   } finally {
     synchronousDepth--
-    ccf.savepoint!.end(keep)
+    ccf.savepoint.end(keep)
   }
 }
 
@@ -49,7 +46,7 @@ async function runAlone(action: () => unknown): Promise<unknown> {
   await turnIn(levels[levels.length - 1])
   const own: Level = []
   let keep = false
-  ccf.savepoint!.begin()
+  ccf.savepoint.begin()
   levels.push(own)
   try {
     const result = await action()
@@ -60,7 +57,7 @@ async function runAlone(action: () => unknown): Promise<unknown> {
     do await turnIn(own)
     while (own.length > 0)
     levels.pop()
-    ccf.savepoint!.end(keep)
+    ccf.savepoint.end(keep)
   }
 }
 
@@ -74,7 +71,7 @@ async function dispatch(): Promise<void> {
   try {
     for (;;) {
       await undefined
-      if (ccf.savepoint!.hasPendingJobs()) continue
+      if (ccf.savepoint.hasPendingJobs()) continue
       const next = levels[levels.length - 1].shift()
       if (!next) return
       next()

@@ -30,6 +30,8 @@ export function checkType(what: string, value: unknown, type: 'function' | 'bool
 
 /** Returns JSON from which the same value is read back, except for properties that are undefined. */
 export function exactJSON(value: unknown): string {
+  const usual = ccf.rows1.json(value)
+  if (usual !== undefined) return usual
   checkJSON(value, 0)
   return JSON.stringify(value)
 }
@@ -47,8 +49,6 @@ function checkJSON(value: unknown, depth: number, fieldName?: string): void {
   if (!isPlain(value)) throw notJSON(value, fieldName)
   for (const name in value) {
     const field = value[name]
-    // A finite number less itself is 0. A call for each field would be most of the time here.
-    if (typeof field === 'string' || (typeof field === 'number' && field - field === 0)) continue
     if (field !== undefined) checkJSON(field, depth + 1, name)
   }
 }

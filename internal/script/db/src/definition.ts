@@ -2,12 +2,13 @@
 import type { KeyPart } from 'synod:db'
 import { checkObject, checkOptions, checkType, kindOf } from './checks'
 import { type Defaults, defaultsAsJSON, filledCopy } from './defaults'
+import { type Described, describeForNode, requireHelpers } from './described'
 import { headOf, type IndexShare, type Share, type Shares } from './envelope'
 import { Invalid } from './errors'
 import { asWritten, encoderOf, ofAmount, ofFunction, ofGroup, ofKey, type Selector } from './fields'
 import { checkKeySize, type RowLayout, textKeys, tupleKeys } from './keys'
 import { type Validate, validatorOf } from './schema'
-import { type Hex, hexOf, requireRange } from './store'
+import { type Hex, hexOf } from './store'
 import { encodeTuple } from './tuple'
 
 const KEYS_PER_ROW_MAX = 1000
@@ -31,11 +32,6 @@ export interface View {
   shareOf(row: unknown): Share | undefined
 }
 
-export interface ViewIds {
-  indexes: string[]
-  sums: string[]
-}
-
 export interface Definition {
   name: string
   rows: KvMap
@@ -54,7 +50,7 @@ export interface Definition {
   /** Undefined if there are none. */
   defaultsJSON: string | undefined
   views: View[]
-  ids: ViewIds
+  described: Described
   hasUniqueIndex: boolean
   /** Whether its key or a view can change with code outside the declaration. */
   hasFunctions: boolean
@@ -80,7 +76,7 @@ export interface Options {
 }
 
 export function define(name: string, options: Options): Definition {
-  requireRange()
+  requireHelpers()
   // The names of a table's other maps have a #, so they cannot be another table's.
   if (typeof name !== 'string' || name === '' || name.includes('#') || !name.isWellFormed()) {
     throw new TypeError("A table's name must be a text that is not empty, and has no #.")
@@ -100,10 +96,8 @@ export function define(name: string, options: Options): Definition {
     ...sortedByName('indexes', indexes).map(([own, index]) => defineIndex(name, INDEX + own, index, rowFormat)),
     ...sortedByName('sums', sums).map(([own, sum]) => defineSum(name, SUM + own, sum, rowFormat)),
   ].map(view => withDefaults(view, defaults))
-  const openView = (id: string) => ccf.kv[`${name}#${id}`]
-  const ids = views.map(view => view.id)
-  const maps = Object.fromEntries(ids.map(id => [id, openView(id)]))
-  return {
+  const maps = Object.fromEntries(views.map(({ id }) => [id, ccf.kv[`${name}#${id}`]]))
+  const table: Omit<Definition, 'described'> = {
     name,
     rows: ccf.kv[name],
     state: ccf.kv[`${name}#state`],
@@ -118,7 +112,6 @@ export function define(name: string, options: Options): Definition {
     defaults,
     defaultsJSON,
     views,
-    ids: byKind(ids),
     hasUniqueIndex: views.some(view => view.unique),
     hasFunctions: !key.fields || views.some(view => view.hasFunctions),
     fingerprint: fingerprintOf(rowFormat, !textKey, key.text, ...views.map(view => view.fingerprint)),
@@ -126,14 +119,10 @@ export function define(name: string, options: Options): Definition {
     hasSchema: options.schema !== undefined,
     validate: defaultsJSON ? input => filledCopy(validate(input), defaults) : validate,
     keyOf: key.fields ? (encoderOf(key) as Definition['keyOf']) : row => layout.encode(key.select(row)),
-    mapOf: id => maps[id] ?? openView(id),
+    mapOf: id => maps[id],
   }
+  return { ...table, described: describeForNode(table) }
 }
-
-const byKind = (ids: string[]): ViewIds => ({
-  indexes: ids.filter(id => id.startsWith(INDEX)),
-  sums: ids.filter(id => id.startsWith(SUM)),
-})
 
 /** Whether other code has given a row a share in a view that the row is now to leave. */
 export function hasDroppedShare(before: Shares | undefined, after: Shares): boolean {
@@ -141,11 +130,6 @@ export function hasDroppedShare(before: Shares | undefined, after: Shares): bool
     if (!(id in after)) return true
   }
   return false
-}
-
-/** The views in which a row's shares must be exchanged. */
-export function idsOf(table: Definition, before: Shares | undefined, after: Shares): ViewIds {
-  return before && hasDroppedShare(before, after) ? byKind(Object.keys({ ...after, ...before })) : table.ids
 }
 
 /** The defaults on which selectors depend. A function may read any field. */
@@ -250,7 +234,7 @@ function defineSum(table: string, id: string, given: unknown, rowFormat: unknown
   }
 }
 
-/** It has the selectors, because a bundle of 0.5.0 can change them without counting the rebuild. */
+/** Callers and jobs hold cursors with it, so its parts never change. */
 function markOf(table: string, id: string, selectors: Selector[]): Hex {
   return fingerprintOf(table, id, ...selectors.map(asWritten)).slice(0, 6)
 }

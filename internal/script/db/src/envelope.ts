@@ -1,4 +1,5 @@
-// The stored form of a row. It is JSON, and tells where the row begins, so that a read parses nothing else.
+// The stored form of a row, which the node writes. It is JSON, and tells where the row begins, so that a read parses
+// nothing else.
 import type { Hex } from './store'
 
 /** JSON.stringify never writes this space. So no value that a caller gave to earlier code passes for an envelope. */
@@ -30,43 +31,11 @@ export interface Envelope {
 /** What each stored row of a version begins with. The row's offset follows. */
 export const headOf = (version: number) => `${START}${version},"rowAt":`
 
-/** shares has only those of the table's views. */
-export function pack(
-  { head, views }: { head: string; views: { id: string }[] },
-  shares: Shares,
-  json: string,
-  rewrite?: { writtenAt: number | undefined; from: number },
-): ArrayBuffer {
-  // In this engine, + is faster than JSON.stringify. IDs and tuples need no escapes.
-  let middle = ',"shares":{'
-  if (rewrite?.writtenAt !== undefined)
-    middle = ',"writtenAt":' + rewrite.writtenAt + ',"from":' + rewrite.from + middle
-  let start = '"'
-  for (let i = 0; i < views.length; i++) {
-    const { id } = views[i]
-    const share = shares[id]
-    if (!share) continue
-    if (share.length === 1) middle += start + id + '":["' + share[0] + '"]'
-    else if (typeof share[1] === 'number') middle += start + id + '":["' + share[0] + '",' + share[1] + ']'
-    else middle += start + id + '":' + JSON.stringify(share)
-    start = ',"'
-  }
-  middle += '}' + ROW
-  const offset = String(head.length + OFFSET_WIDTH + middle.length).padStart(OFFSET_WIDTH)
-  return ccf.strToBuf(head + offset + middle + json + '}')
-}
-
-/** Returns undefined if the value has another head. */
-export function unpackJSON(head: string, stored: string): string | undefined {
-  const { length } = head
-  if (stored.slice(0, length) !== head) return undefined // twice as fast as startsWith
-  return stored.slice(+stored.slice(length, length + OFFSET_WIDTH), -1)
-}
-
 /** Returns undefined if the value has another head. */
 export function unpackRow(head: string, stored: string): unknown {
-  const json = unpackJSON(head, stored)
-  return json === undefined ? undefined : JSON.parse(json)
+  const { length } = head
+  if (stored.slice(0, length) !== head) return undefined // twice as fast as startsWith
+  return JSON.parse(stored.slice(+stored.slice(length, length + OFFSET_WIDTH), -1))
 }
 
 export function versionOf(stored: string): number {

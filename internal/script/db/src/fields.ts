@@ -2,7 +2,7 @@
 import { checkType, kindOf } from './checks'
 import { Invalid } from './errors'
 import type { Hex } from './store'
-import { encodePart, encodeTuple } from './tuple'
+import { encodeTuple } from './tuple'
 
 export interface Selector {
   select(row: unknown): unknown
@@ -12,33 +12,11 @@ export interface Selector {
   text: string
 }
 
-/** Rows repeat the values of a field, such as a company or a day. So many short ones are kept in their encoding. */
-const KNOWN_PARTS_MAX = 100
-const KNOWN_LENGTH_MAX = 100
-
 /** Returns a function that encodes the selected tuple, or returns undefined if there is none. */
-export function encoderOf({ select, fields }: Selector): (row: unknown) => Hex | undefined {
-  const encodeSelected = (row: unknown) => {
+export function encoderOf({ select }: Selector): (row: unknown) => Hex | undefined {
+  return row => {
     const selected = select(row)
     return selected === undefined ? undefined : encodeTuple(selected)
-  }
-  if (!fields || fields.some(field => field.includes('.'))) return encodeSelected
-  const knownParts = fields.map(() => new Map<unknown, Hex>())
-  return row => {
-    let tuple = ''
-    for (let i = 0; i < fields.length; i++) {
-      const part = (row as Record<string, unknown> | undefined)?.[fields[i]]
-      const known = knownParts[i]
-      let hex = known.get(part)
-      if (hex === undefined) {
-        const isUsual = typeof part === 'string' ? part.isWellFormed() : typeof part === 'number'
-        if (!isUsual) return encodeSelected(row)
-        hex = encodePart(part)
-        if (known.size < KNOWN_PARTS_MAX && hex.length <= KNOWN_LENGTH_MAX) known.set(part, hex)
-      }
-      tuple += hex
-    }
-    return tuple
   }
 }
 

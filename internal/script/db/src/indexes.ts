@@ -5,10 +5,11 @@ import { listDuplicates } from './check'
 import { unary } from './checks'
 import { fill } from './defaults'
 import type { Definition, View } from './definition'
-import { envelopeOf, type IndexShare, type Shares, sameShare, unpackJSON, unpackRow, versionOf } from './envelope'
+import { envelopeOf, type IndexShare, type Shares, sameShare, unpackRow, versionOf } from './envelope'
 import { Conflict, foreignWrite } from './errors'
 import { isChecked, otherHolder, tuplesOf } from './findings'
-import { indexKeys, SEPARATOR, spanOfTuple } from './keys'
+import { parsePage, readUsualPage } from './helpers'
+import { indexKeys, spanOfTuple } from './keys'
 import { orderOf } from './order'
 import { joinPage, type Query, queryOf, readPage } from './page'
 import { readRow } from './row'
@@ -19,7 +20,7 @@ import { encodeTuple } from './tuple'
 export function openIndex(table: Definition, view: View): Index<unknown> {
   const map = table.mapOf(view.id)
   const keyed = { map, fields: view.selectors[0].fields }
-  const { rows, head } = table
+  const { head } = table
   const rowOf = ([, key]: KvEntry, isUnverified: boolean) => {
     const value = indexedValue(table, key)
     const row = fill(unpackRow(head, ccf.bufToStr(value)) ?? readOlderRow(table, key, value), table.defaults)
@@ -28,15 +29,13 @@ export function openIndex(table: Definition, view: View): Index<unknown> {
   }
   const read = (query: Query) => {
     const isUnverified = requireReady(table, view) === 'unverified'
-    return readPage(map, query, entry => rowOf(entry, isUnverified))
+    const usual = isUnverified ? undefined : parsePage(readUsualPage(table, view.id, query))
+    return usual ?? readPage(map, query, entry => rowOf(entry, isUnverified))
   }
   const readAsJSON = (query: Query) => {
     const isUnverified = requireReady(table, view) === 'unverified'
-    const { bufToStr } = ccf
-    return readPage(map, query, entry => {
-      const value = isUnverified || table.defaultsJSON ? undefined : rows.get(entry[1])
-      return (value && unpackJSON(head, bufToStr(value))) ?? JSON.stringify(rowOf(entry, isUnverified))
-    })
+    const usual = isUnverified ? undefined : readUsualPage(table, view.id, query)
+    return usual ?? readPage(map, query, entry => JSON.stringify(rowOf(entry, isUnverified)))
   }
   const queryFor = (options: ListOptions | undefined) => queryOf(indexKeys, options, orderOf(table, view))
   return {
@@ -71,25 +70,6 @@ function without(tuples: IndexShare = [], others?: IndexShare): IndexShare {
   if (!others) return tuples
   const known = new Set(others)
   return tuples.filter(tuple => !known.has(tuple))
-}
-
-export function exchangeEntries(
-  map: KvMap,
-  key: Hex,
-  keyBytes: ArrayBuffer,
-  before: IndexShare | undefined,
-  after: IndexShare | undefined,
-): void {
-  let added = after
-  if (before) {
-    if (sameShare(before, after)) return
-    const isMoved = before.length === 1 && after?.length === 1
-    const removed = isMoved ? before : without(before, after)
-    for (let i = 0; i < removed.length; i++) map.delete(bytesOf(removed[i] + SEPARATOR + key))
-    added = isMoved ? after : without(after, before)
-  }
-  if (!added) return
-  for (let i = 0; i < added.length; i++) map.set(bytesOf(added[i] + SEPARATOR + key), keyBytes)
 }
 
 /** old is the row that is replaced, and before has its stored shares. */

@@ -1,9 +1,9 @@
 // The job of a table. It checks all rows, waits until none fails, and only then rewrites them.
 import type { Migration } from 'synod:db'
-import { judgeRow, planRow, readForJob, type Verdict } from './check'
+import { judgeRow, type Plan, planRow, readForJob, type Verdict } from './check'
+import { exactJSON } from './checks'
 import { recordDefaults } from './defaults'
-import { type Definition, idsOf } from './definition'
-import { pack } from './envelope'
+import type { Definition } from './definition'
 import {
   DUPLICATE,
   FAILING,
@@ -17,10 +17,11 @@ import {
   TOO_LARGE,
   tuplesOf,
 } from './findings'
+import { storeRow, tryShares } from './helpers'
 import { endCursors } from './order'
-import { countsAs } from './row'
+import { countsAs, upgraderOf } from './row'
 import { noteOtherKey } from './rowkey'
-import { Shards, SumTooLarge } from './shards'
+import { SumTooLarge } from './shards'
 import {
   loadProgress,
   loadState,
@@ -33,8 +34,7 @@ import {
   settle,
   verifyRow,
 } from './state'
-import { hexOf, LAST, readSpan, scan } from './store'
-import { replaceRow } from './write'
+import { bytesOf, type Hex, hexOf, LAST, readSpan, scan, successor } from './store'
 
 const STEP_ROWS = 100
 /** Of what is read and written. Envelopes count, so this also bounds the entries of indexes. */
@@ -119,28 +119,53 @@ class Step {
     return this.rows >= STEP_ROWS || this.bytes >= STEP_BYTES
   }
 
-  /** Continues at the job's place, and returns whether it has reached the end. each returns the bytes it wrote. */
-  private visit(map: KvMap, each: (key: ArrayBuffer, value: ArrayBuffer) => number): boolean {
-    for (const [key, value] of scan(map, { from: this.progress.place, to: LAST })) {
+  /**
+   * Continues at the job's place, and returns whether it has reached the end. The node takes the usual rows, and each
+   * gets the others. It returns the bytes that it has written.
+   */
+  private visitRows(each: (key: ArrayBuffer, value: ArrayBuffer) => number): boolean {
+    const { table, progress } = this
+    for (let { place } = progress; ; place = successor(place)) {
+      const next = this.visitUsualRows(place)
+      if (next === undefined) return true
+      place = next
       if (this.isFull) {
-        this.progress.place = hexOf(key)
+        progress.place = place
         return false
       }
+      const key = bytesOf(place)
+      const value = table.rows.get(key)!
       this.rows++
-      this.progress.done++
+      progress.done++
       this.bytes += value.byteLength + each(key, value)
     }
-    return true
+  }
+
+  /** Returns the key at which the node has stopped. */
+  private visitUsualRows(place: Hex): Hex | undefined {
+    const { table, state, progress } = this
+    const isRewrite = progress.phase === 'rewrite'
+    const building = table.views.filter(view => isUniqueAndBuilding(state, view)).map(view => view.id)
+    const step = { place, rows: STEP_ROWS - this.rows, bytes: STEP_BYTES - this.bytes, isRewrite, building }
+    const { text, compute } = table.described
+    const found = ccf.rows1.visit(text, exactJSON(step), upgraderOf(table, !state.withoutSchema), compute)
+    this.rows += found.rows
+    progress.done += found.rows
+    this.bytes += found.bytes
+    if (!isRewrite) this.noteDifferences({ ...found, stale: table.views.filter(view => found.stale.includes(view.id)) })
+    else if (found.differs) noteWrite(table, state)
+    return found.next
   }
 
   private clearFindings(): boolean {
     const { findings } = this.table
-    const ended = this.visit(findings, key => {
+    for (const [key, value] of scan(findings, { from: '', to: LAST })) {
+      if (this.isFull) return false
       findings.delete(key)
-      return key.byteLength
-    })
-    this.progress.place = '' // The key of a finding has values of a row, which may be deleted.
-    return ended
+      this.rows++
+      this.bytes += key.byteLength + value.byteLength
+    }
+    return true
   }
 
   /** A rewritten row no longer tells its earlier groups, so its deletion could not remove them. */
@@ -156,19 +181,15 @@ class Step {
 
   /** Returns whether it has reached the end. */
   private check(): boolean {
-    const trial = new Shards(this.table, true)
-    const ended = this.visit(this.table.rows, (key, value) => this.checkWithSums(trial, key, value))
-    trial.save()
-    return ended
+    return this.visitRows((key, value) => this.checkWithSums(key, value))
   }
 
   /** A row must be added to the sums only once, and in the order of the rewrite. */
-  private checkWithSums(trial: Shards, key: ArrayBuffer, stored: ArrayBuffer): number {
+  private checkWithSums(key: ArrayBuffer, stored: ArrayBuffer): number {
     const { plan, bytes } = this.checkRow(key, stored)
     if (!plan?.differs) return bytes
     try {
-      const { sums } = idsOf(this.table, plan.old.shares, plan.shares)
-      return bytes + trial.exchange(sums, key, plan.old.shares, plan.shares)
+      return bytes + tryShares(this.table, hexOf(key), plan.shares)
     } catch (error) {
       if (!(error instanceof SumTooLarge)) throw error
       noteFault(this.table, TOO_LARGE, key)
@@ -178,7 +199,7 @@ class Step {
   }
 
   private checkRow(key: ArrayBuffer, stored: ArrayBuffer): Verdict & { bytes: number } {
-    const { table, state, progress } = this
+    const { table, state } = this
     const verdict = judgeRow(table, state, key, stored)
     const { plan, fault, others = [] } = verdict
     if (fault) noteFault(table, fault, key)
@@ -188,13 +209,18 @@ class Step {
       noteOtherKey(table, state, stored, verdict.error)
       return { ...verdict, bytes: this.reserveTuples(key, stored) }
     }
-    progress.differs ||= plan.differs
-    for (const view of plan.stale) {
+    this.noteDifferences(plan)
+    return { ...verdict, bytes: noteFutureTuples(table, state, key, plan.shares) }
+  }
+
+  private noteDifferences({ differs, stale }: Pick<Plan, 'differs' | 'stale'>): void {
+    const { table, state, progress } = this
+    progress.differs ||= differs
+    for (const view of stale) {
       setStatus(state, view, 'building')
       endCursors(table, state, view)
       if (!progress.stale.includes(view.id)) progress.stale.push(view.id)
     }
-    return { ...verdict, bytes: noteFutureTuples(table, state, key, plan.shares) }
   }
 
   /** The write that mends a failing row may keep its unique tuples, so no other row may take them meanwhile. */
@@ -244,9 +270,8 @@ class Step {
 
   /** Returns whether it has reached the end. */
   private rewrite(): boolean {
-    const shards = new Shards(this.table)
     try {
-      return this.visit(this.table.rows, (key, value) => this.rewriteRow(shards, key, value))
+      return this.visitRows((key, value) => this.rewriteRow(key, value))
     } catch (error) {
       if (!(error instanceof SumTooLarge)) throw error
       // Writes have added to the sum since the check. Another check names the rows that no longer fit.
@@ -254,22 +279,18 @@ class Step {
       this.state.unsaved ??= 'changed'
       this.begin('prepare')
       return false
-    } finally {
-      shards.save()
     }
   }
 
   /** Gives a row the code's version and shares. Returns the size of what it has stored. */
-  private rewriteRow(shards: Shards, keyBytes: ArrayBuffer, stored: ArrayBuffer): number {
+  private rewriteRow(keyBytes: ArrayBuffer, stored: ArrayBuffer): number {
     const { table, state } = this
     const row = readForJob(table, state, keyBytes, stored)
     const json = JSON.stringify(row) // before an index's function can change the row
     const { old, shares, differs } = planRow(table, state, keyBytes, stored, row)
     if (!differs) return 0
-    const writtenAt = old.writtenAt ?? table.rows.getVersionOfPreviousWrite(keyBytes)
-    const value = pack(table, shares, json, { writtenAt, from: countsAs(table, old.version) })
-    replaceRow(table, shards, hexOf(keyBytes), keyBytes, value, old.shares, shares)
+    const size = storeRow(table, hexOf(keyBytes), json, shares, countsAs(table, old.version))
     noteWrite(table, state)
-    return value.byteLength
+    return size
   }
 }

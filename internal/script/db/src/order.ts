@@ -7,7 +7,7 @@ import type { Order } from './page'
 import { isStale, type State } from './state'
 import { readJSON } from './store'
 
-/** The count is not in the table's record, because a rollback to 0.5.0 would drop it there. */
+/** The count is not in the table's record, which forgets a view that other code lacks. */
 const keyOf = (view: View) => ccf.strToBuf(`order:${view.id}`)
 
 const rebuildsOf = (table: Definition, view: View) => readJSON<number>(table.state, keyOf(view)) ?? 0

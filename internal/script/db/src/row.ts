@@ -1,8 +1,8 @@
 // Reads of rows, and upgrades.
 import { exactJSON } from './checks'
-import { fill, recordedDefaults } from './defaults'
+import { type Defaults, fill, recordedDefaults } from './defaults'
 import type { Definition } from './definition'
-import { headOf, type Shares, unpackJSON, unpackRow, versionOf } from './envelope'
+import { headOf, type Shares, unpackRow, versionOf } from './envelope'
 import { Invalid, refuseNewer } from './errors'
 import { type Hex, hexOf } from './store'
 
@@ -30,25 +30,38 @@ export function readRow(
   return row
 }
 
-/** To parse a row and to write it as JSON again would be most of a page's time. */
-export function readRowAsJSON(table: Definition, key: ArrayBuffer, value: ArrayBuffer): string {
-  const json = table.defaultsJSON ? undefined : unpackJSON(table.head, ccf.bufToStr(value))
-  return json ?? JSON.stringify(readRow(table, key, value))
-}
-
 /** Runs the upgrades that a stored row needs, and does not judge the result. */
 export function convertRow(table: Definition, key: ArrayBuffer, stored: string): unknown {
   const storedVersion = versionOf(stored)
   refuseNewer(storedVersion, table.version)
   let row = storedRow(stored)
   for (let version = countsAs(table, storedVersion); version < table.version; version++) {
-    const convert = table.upgrade[version]
-    if (!convert) throw new TypeError(`A row has version ${version}. Add upgrade[${version}] to its table.`)
+    if (!table.upgrade[version])
+      throw new TypeError(`A row has version ${version}. Add upgrade[${version}] to its table.`)
     fill(row, recordedDefaults(table, version))
-    // Through JSON, so that the result does not depend on which versions the job has stored.
-    row = asUpgrade(() => JSON.parse(exactJSON(convert(row, table.layout.decode(hexOf(key))))))
+    row = asUpgrade(() => JSON.parse(upgradeOnce(table, row, version, hexOf(key))))
   }
   return fill(row, table.defaults)
+}
+
+/** Through JSON, so that the result does not depend on which versions the job has stored. */
+function upgradeOnce(table: Definition, row: unknown, version: number, key: Hex): string {
+  const convert = table.upgrade[version]
+  return exactJSON(convert(row, table.layout.decode(key)))
+}
+
+/** The part of readRow for which the node calls the module. If it throws, readRow then tells why. */
+export function upgraderOf(table: Definition, withSchema: boolean): RowsUpgrade {
+  const recorded: Defaults[] = []
+  return (stored, from, key) => {
+    let json = ''
+    for (let version = from; version < table.version; version++) {
+      recorded[version] ??= recordedDefaults(table, version)
+      json = upgradeOnce(table, fill(version === from ? stored : JSON.parse(json), recorded[version]), version, key)
+    }
+    if (withSchema && table.hasSchema) table.validate(fill(JSON.parse(json), table.defaults))
+    return json
+  }
 }
 
 /** Returns a row in the version in which it is stored. */

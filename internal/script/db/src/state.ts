@@ -3,7 +3,7 @@
 // Their maps always hold exactly the shares that the rows' envelopes state. What can be unknown is
 // whether those are the shares that the running code would compute. One record says so. It belongs to the
 // code that wrote last: other code derives its own record from it, and stores that with its first write.
-// A rollback can bring back the module of 0.4.0, so what that knows of the record keeps its meaning.
+// A rollback can bring back the module of 0.6.0, so what that knows of the record keeps its meaning.
 import { recordDefaults, refuseChangedDefault } from './defaults'
 import type { Definition, View } from './definition'
 import { envelopeOf, sameShare } from './envelope'
@@ -15,7 +15,7 @@ import { type Hex, hexOf, LAST, readJSON, readSpan } from './store'
 const STATE = ccf.strToBuf('state')
 /** It has a key of its own, so that the job's steps do not conflict with each write. */
 const PROGRESS = ccf.strToBuf('progress')
-/** Where the job of 0.4.0 continues. It takes all rows before that place for rewritten. */
+/** A job of 0.4.0 may have left the key of a row here. */
 const OLD_PLACE = ccf.strToBuf('place')
 
 /**

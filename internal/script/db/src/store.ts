@@ -19,12 +19,6 @@ export const bytesOf = (hex: Hex): ArrayBuffer => Uint8Array.fromHex(hex).buffer
 /** The smallest key above a key. */
 export const successor = (key: Hex): Hex => `${key}00`
 
-export function requireRange(): void {
-  if (typeof ccf.kv.any.range !== 'function') {
-    throw new Error('synod:db needs ranges in ccf.kv, which CCF and Synod up to 0.3.0 lack. Upgrade the nodes.')
-  }
-}
-
 export function readSpan(map: KvMap, { from, to, reverse = false }: Span, limit: number): KvEntry[] {
   if (from >= to) return []
   return map.range({ from: bytesOf(from), to: bytesOf(to), reverse, limit })

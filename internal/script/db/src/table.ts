@@ -1,21 +1,24 @@
-import type { Key, ListOptions, Table } from 'synod:db'
+import type { Key, ListOptions, Page, Table } from 'synod:db'
 import { checkedList, checkMiss } from './bounds'
 import { listFailures } from './check'
 import { unary } from './checks'
 import { Declared } from './declared'
 import { type Definition, define, INDEX, type Options, SUM, type View } from './definition'
+import { parsePage, readUsualPage } from './helpers'
 import { openIndex } from './indexes'
 import { maintain, progressOf } from './maintain'
 import { joinPage, queryOf, readPage } from './page'
 import { changesOf, lastWrite, readPastRow } from './past'
-import { readRow, readRowAsJSON } from './row'
+import { readRow } from './row'
 import { refuseOtherRow, requireKey, verifyKey } from './rowkey'
-import { loadState, prepareState } from './state'
+import { isKeyUnverified, loadState, prepareState } from './state'
 import { bytesOf, type Hex } from './store'
 import { openSum } from './sums'
 import { deleteRow, writeRow, writeRows } from './write'
 
-type Read<Item> = (table: Definition, key: ArrayBuffer, value: ArrayBuffer) => Item
+type OfUsual<Item> = (page: Page<string> | undefined) => Page<Item> | undefined
+
+const asItIs = <T>(value: T) => value
 
 export const declaredTables = new Declared<Definition>()
 
@@ -59,13 +62,17 @@ export function table(name: string, options: Options): Table<unknown, unknown, s
       if (result === undefined || result === false) checkMiss(keyed, key)
       return result
     })
-  const list = <Item>(options: ListOptions | undefined, read: Read<Item>) =>
+  /** The two functions give the same kind of item: one for the node's page, and one for a row that it has not taken. */
+  const list = <Item>(options: ListOptions | undefined, ofUsual: OfUsual<Item>, ofRow: (row: unknown) => Item) =>
     checkedList(keyed, options, () => {
       const query = queryOf(layout, options)
       const state = open()
+      const isUsual = state !== undefined && !isKeyUnverified(definition, state)
+      const usual = isUsual ? ofUsual(readUsualPage(definition, '', query)) : undefined
+      if (usual) return usual
       return readPage(rows, query, entry => {
         if (state && !state.visited) verifyKey(definition, state, entry[0], entry[1])
-        return read(definition, entry[0], entry[1])
+        return ofRow(readRow(definition, entry[0], entry[1]))
       })
     })
   return {
@@ -79,8 +86,8 @@ export function table(name: string, options: Options): Table<unknown, unknown, s
       return value && readRow(definition, key, value)
     }),
     has: lookup(key => rows.has(key)),
-    list: unary(options => list(options, readRow)),
-    listJSON: unary(options => joinPage(list(options, readRowAsJSON))),
+    list: unary(options => list(options, parsePage, asItIs)),
+    listJSON: unary(options => joinPage(list(options, asItIs, JSON.stringify))),
     insert: unary(row => writeRow(definition, row, 'insert')),
     put: unary(row => writeRow(definition, row, 'put')),
     insertMany: unary(all => writeRows(definition, all, 'insert')),

@@ -2,94 +2,88 @@
 import { atomic } from './atomic'
 import { forgetMendedDuplicates } from './check'
 import { exactJSON, kindOf } from './checks'
-import { type Definition, idsOf } from './definition'
-import { envelopeOf, type IndexShare, pack, type Shares } from './envelope'
+import type { Definition } from './definition'
+import { envelopeOf, type Shares } from './envelope'
 import { Conflict, DbError, refuseNewer } from './errors'
 import { forgetFaults, forgetValues, noteFutureTuples } from './findings'
-import { checkUnique, exchangeEntries } from './indexes'
+import { storeRow } from './helpers'
+import { checkUnique } from './indexes'
 import { checkKeySize } from './keys'
 import { endCursorsOfStaleRow } from './order'
 import { inspectSchema } from './reread'
 import { sharesOf } from './row'
 import { refuseOtherRow, requireKey } from './rowkey'
-import { Shards } from './shards'
 import { leavePlace, loadState, noteWrite, refuseForeign, type State, saveState, verifyRow } from './state'
 import { bytesOf, type Hex } from './store'
 
 type Mode = 'insert' | 'put'
 
-/** Writes the rows of one call, with one reading of the table's state. */
-class Writer {
-  private readonly shards: Shards
-  private state: State | undefined
-
-  constructor(
-    private readonly table: Definition,
-    private readonly mode: Mode,
-  ) {
-    this.shards = new Shards(table)
-  }
-
-  /** row is what json stands for. */
-  write(row: unknown, json: string): void {
-    const { table } = this
-    const key = table.keyOf(row)
-    const shares = sharesOf(table, row)
-    const isFirst = this.state === undefined
-    this.state ??= loadState(table)
-    const { state } = this
-    if (!state.visited || state.key !== table.keyFingerprint) {
-      requireKey(table, state, key)
-      refuseOtherRow(table, state, key)
-    }
-    const keyBytes = bytesOf(key)
-    const old = table.rows.get(keyBytes)
-    if (old && this.mode === 'insert') throw new Conflict('A row with this key exists already.')
-    if (!old) checkKeySize(key) // Other code may have stored longer keys.
-    const before = old && sharesToRemove(table, state, keyBytes, old)
-    if (table.hasUniqueIndex) checkUnique(table, state, { key, old, before, after: shares })
-
-    const value = state.plain ? ccf.strToBuf(json) : pack(table, shares, json)
-    replaceRow(table, this.shards, key, keyBytes, value, before, shares)
-    if (!state.visited) noteForJob(table, state, keyBytes, old, shares)
-    if (!isFirst) return
-    noteWrite(table, state)
-    inspectSchema(table, state, json)
-  }
-
-  end(): void {
-    this.shards.save()
-    if (this.state) saveState(this.table, this.state)
-  }
-}
+/** So many rows of a call wait as JSON for the node. */
+const ROWS_AT_ONCE = 100
 
 export function writeRow(table: Definition, input: unknown, mode: Mode): unknown {
   const json = exactJSON(table.validate(input))
   const row = JSON.parse(json)
-  const writer = new Writer(table, mode)
-  writer.write(row, json)
-  writer.end()
+  const state = loadState(table)
+  if (writeUsual(table, state, [json], mode) === 0) judgeAndWrite(table, state, row, json, mode)
+  inspectSchema(table, state, json)
+  saveState(table, state)
   return row
 }
 
 export function writeRows(table: Definition, inputs: unknown, mode: Mode): void {
   if (!Array.isArray(inputs)) throw new TypeError(`${mode}Many needs an array of rows, not ${kindOf(inputs)}.`)
+  if (inputs.length === 0) return
   atomic(() => {
-    const writer = new Writer(table, mode)
-    let i = 0
+    const state = loadState(table)
+    const { validate } = table
+    let at = 0
     try {
-      for (; i < inputs.length; i++) {
-        const row = table.validate(inputs[i])
-        const json = exactJSON(row)
-        // A function could tell a row from its JSON, for example by a property that is undefined.
-        writer.write(table.hasFunctions ? JSON.parse(json) : row, json)
+      for (let first = 0; first < inputs.length; first += ROWS_AT_ONCE) {
+        const end = Math.min(first + ROWS_AT_ONCE, inputs.length)
+        const jsons: string[] = []
+        for (at = first; at < end; at++) jsons[at - first] = exactJSON(validate(inputs[at]))
+        for (at = first + writeUsual(table, state, jsons, mode); at < end; at++) {
+          judgeAndWrite(table, state, JSON.parse(jsons[at - first]), jsons[at - first], mode)
+        }
+        if (first === 0) inspectSchema(table, state, jsons[0])
       }
     } catch (error) {
-      if (error instanceof DbError) error.message = `Row ${i + 1} of ${inputs.length}: ${error.message}`
+      if (error instanceof DbError) error.message = `Row ${at + 1} of ${inputs.length}: ${error.message}`
       throw error
     }
-    writer.end()
+    saveState(table, state)
   })
+}
+
+/** Once the table's job has ended, the node writes rows up to the first that it may not. Returns how many. */
+function writeUsual(table: Definition, state: State, jsons: string[], mode: Mode): number {
+  if (!state.visited || state.plain || state.key !== table.keyFingerprint) return 0
+  const { text, compute } = table.described
+  const written = ccf.rows1.write(text, jsons, mode === 'put', compute)
+  if (written > 0) noteWrite(table, state)
+  return written
+}
+
+/** row is what json stands for. */
+function judgeAndWrite(table: Definition, state: State, row: unknown, json: string, mode: Mode): void {
+  const key = table.keyOf(row)
+  const shares = sharesOf(table, row)
+  if (!state.visited || state.key !== table.keyFingerprint) {
+    requireKey(table, state, key)
+    refuseOtherRow(table, state, key)
+  }
+  const keyBytes = bytesOf(key)
+  const old = table.rows.get(keyBytes)
+  if (old && mode === 'insert') throw new Conflict('A row with this key exists already.')
+  if (!old) checkKeySize(key) // Other code may have stored longer keys.
+  const before = old && checkRemovable(table, state, keyBytes, old)
+  if (table.hasUniqueIndex) checkUnique(table, state, { key, old, before, after: shares })
+
+  if (state.plain) table.rows.set(keyBytes, ccf.strToBuf(json))
+  else storeRow(table, key, json, shares)
+  if (!state.visited) noteForJob(table, state, keyBytes, old, shares)
+  noteWrite(table, state)
 }
 
 export function deleteRow(table: Definition, key: Hex): boolean {
@@ -98,16 +92,15 @@ export function deleteRow(table: Definition, key: Hex): boolean {
   const keyBytes = bytesOf(key)
   const old = table.rows.get(keyBytes)
   if (!old) return false
-  const before = sharesToRemove(table, state, keyBytes, old)
-  const shards = new Shards(table)
-  replaceRow(table, shards, key, keyBytes, undefined, before, {})
-  shards.save()
+  checkRemovable(table, state, keyBytes, old)
+  storeRow(table, key, undefined, {})
   if (!state.visited) noteForJob(table, state, keyBytes, old, {})
   saveState(table, state)
   return true
 }
 
-function sharesToRemove(table: Definition, state: State, key: ArrayBuffer, old: ArrayBuffer): Shares {
+/** Returns the row's stored shares. */
+function checkRemovable(table: Definition, state: State, key: ArrayBuffer, old: ArrayBuffer): Shares {
   const { version, shares } = envelopeOf(old)
   refuseNewer(version, table.version)
   refuseForeign(state, version)
@@ -125,24 +118,4 @@ function noteForJob(table: Definition, state: State, key: ArrayBuffer, old: Arra
   if (table.rows.has(key)) return
   forgetFaults(table, key)
   leavePlace(table, key)
-}
-
-/** Stores a row, or deletes it if there is no value. It exchanges its shares, also in views that the code does not know. */
-export function replaceRow(
-  table: Definition,
-  shards: Shards,
-  key: Hex,
-  keyBytes: ArrayBuffer,
-  value: ArrayBuffer | undefined,
-  before: Shares | undefined,
-  after: Shares,
-): void {
-  const { indexes, sums } = idsOf(table, before, after)
-  shards.exchange(sums, keyBytes, before, after)
-  if (value) table.rows.set(keyBytes, value)
-  else table.rows.delete(keyBytes)
-  for (let i = 0; i < indexes.length; i++) {
-    const id = indexes[i]
-    exchangeEntries(table.mapOf(id), key, keyBytes, before?.[id] as IndexShare, after[id] as IndexShare)
-  }
 }

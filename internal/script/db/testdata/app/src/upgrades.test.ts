@@ -83,18 +83,3 @@ test('feeds and past states have upgraded rows, and feeds lack the rewrites', ()
   t.delete('a')
   expect(changes()).toEqual([{ key: 'a', row: undefined }])
 })
-
-test('a page reads only its rows', () => {
-  const t = table('t', { textKey, indexes: { n: r => r.n } })
-  for (let n = 0; n < 100; n++) t.put({ id: `${n}`, n })
-  const maps: KvMap = Object.getPrototypeOf(ccf.kv.t)
-  const { range } = maps
-  let entries = 0
-  maps.range = function (options) {
-    const found = range.call(this, options)
-    entries += found.length
-    return found
-  }
-  t.by.n.list({ to: 50, reverse: true, limit: 5 })
-  expect(entries).toBe(6)
-})

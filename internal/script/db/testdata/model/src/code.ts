@@ -133,7 +133,7 @@ export interface Code {
   digest: string
   /** The digest of the module that declares the table. */
   module: string
-  /** Whether it has the module of release 0.4.0. */
+  /** Whether it has the module of release 0.6.0. */
   released: boolean
   key: Selector
   version: number
@@ -191,7 +191,7 @@ export function randomChange(code: Code): Code {
   if (dice < 40) return changed(code, { oldest: 1 + below(code.version) })
   if (dice < 54) return changed(code, { constant: 3 - code.constant })
   if (dice < 64 && code.key !== textKey) return changed(code, { key: oneOf(keys) })
-  if (dice < 72) return { ...releasedLike(code), hasDefault: false }
+  if (dice < 72) return releasedLike(code)
   return changed(code, { views: dice < 78 ? renamed(code.views) : redefined(code.views) })
 }
 
@@ -212,15 +212,9 @@ function redefined(views: Code['views']): Code['views'] {
   return sometimes(rest) ?? { ...rest, [id]: oneOf(variants[id]) }
 }
 
-/** Release 0.4.0 knows no fields, and would store what a faulty upgrade returns. */
+/** A rollback to a bundle of 0.6.0, or a deployment of one. That release has no defaults. */
 function releasedLike(code: Code): Code {
-  const hasNoFields = (variant: Variant) => selectorsOf(variant(1)).every(isFunction)
-  const views: Code['views'] = {}
-  for (const [id, variant] of Object.entries(code.views)) {
-    views[id] = hasNoFields(variant) ? variant : oneOf(variants[id].filter(hasNoFields))
-  }
-  const key = code.key === textKey ? textKey : keys[2]
-  return changed(code, { released: true, key, version: code.version + below(3), upgrade: 'honest', views })
+  return changed(code, { released: true, version: code.version + below(2), hasDefault: false })
 }
 
 // biome-ignore lint/suspicious/noExplicitAny: The declarations are computed, and some calls are wrong on purpose.

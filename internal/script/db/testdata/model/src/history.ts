@@ -89,7 +89,7 @@ export class History {
 
   /** Makes a call that may write. The action's number chooses how, so that the history stays that of its seed. */
   private attemptWrite(call: () => unknown): Outcome {
-    const isPlain = this.model.code.released || this.actions % 5 !== 0
+    const isPlain = this.actions % 5 !== 0
     return attempt(isPlain ? call : () => amongUndoneWrites(this.table, call))
   }
 
@@ -161,7 +161,7 @@ export class History {
     const { model } = this
     const key = model.homeOf(row)
     const item = model.itemOf(key, [{ version: model.code.version, row: model.filled(parsed(row)) }])
-    const isMany = !model.code.released && this.actions % 2 === 0
+    const isMany = this.actions % 2 === 0
     const outcome = this.attemptWrite(() => (isMany ? this.table[`${mode}Many`]([row]) : this.table[mode](row)))
     events.push(`${mode} ${text(row)}: ${outcome.name}`)
     if (!model.keepsKey(key, row)) {
@@ -244,9 +244,8 @@ export class History {
     const { released } = model.code
     const outcome = attempt(() => this.table.maintain())
     events.push(`step: ${outcome.name} ${outcome.message ?? text(outcome.value)}`)
-    // The node drops the writes of a step that throws.
-    if (outcome.name !== 'ok' && released) return false
     const failing = model.all().filter(item => model.fails(item))
+    // The node drops the writes of a step that throws.
     if (outcome.name !== 'ok') {
       check(failing.length > 0, `the job fails without need: ${outcome.message}`)
       return false
@@ -256,7 +255,7 @@ export class History {
     for (const stored of this.record()) {
       check(stored, 'the job deletes a row')
       const item = model.items.get(text(model.homeOf(stored.row)))
-      check(item && (released || failing.length === 0), `a row changes although ${text(failing[0]?.key)} fails`)
+      check(item && failing.length === 0, `a row changes although ${text(failing[0]?.key)} fails`)
       same('rewritten row', stored, { version: model.code.version, row: item.row })
       model.set(model.itemOf(item.key, [...item.forms, stored]))
     }

@@ -33,7 +33,6 @@ export class Walk {
 
   noteDeployment(): void {
     const { model, place } = this
-    // That release moves entries without a trace.
     if (model.code.released) this.place = undefined
     else if (place) place.isDisturbed ||= !model.views[place.id] || !model.isSteady(place.id)
   }

@@ -129,6 +129,8 @@ declare const ccf: {
     /** Sets a header of the response when the transaction has its ID, which replaces `{txid}` in the value. No effect if writes are not applied. Not in CCF. */
     setFinalHeader(name: string, value: string): void;
   };
+  /** The functions with which `synod:db` works on rows. Applications use that module instead. Not in CCF. */
+  readonly rows1: unknown;
   readonly savepoint: {
     /** Begins a savepoint, inside at most 999 others. A request that ends inside one fails. Prefer `atomic` of `synod:db`. Not in CCF. */
     begin(): void;
