@@ -270,6 +270,7 @@ func loseQuorum(t *testing.T) *watched {
 		testkit.NoError(t, os.WriteFile(ledger, nil, 0o600))
 		x.succeed(x.operate("net1", model.KindRecover, struct{}{}), 2*time.Minute)
 	}, "SynodDisksKept")
+	x.turns(model.ConditionDisksKept, "True", model.ReasonNotRead)
 	testkit.NoError(t, os.RemoveAll(filepath.Join(x.dir, "networks", "net1", "unread")))
 	x.quiet(outage...)
 	x.quiet("SynodDisksKept")

@@ -48,8 +48,8 @@ backups lack transactions, a warning then comes first, also with --yes.
 		if warning != "" {
 			command.Warn(env, "%s", warning)
 		}
-		if days > 0 && (!*yes || *noWait) { // otherwise the result says so
-			command.Note(env, "a final backup is kept, from which the network can be restored for %d days", days)
+		if days > 0 && warning == "" && (!*yes || *noWait) { // otherwise the result says so
+			command.Note(env, "the deletion first makes a final backup, and removes nothing if that fails. The network can then be restored for %d days", days)
 		}
 		if !*yes {
 			if err := confirm(env, "This deletes the network and its nodes' data. Type its name to continue: ", short, "nothing was deleted"); err != nil {

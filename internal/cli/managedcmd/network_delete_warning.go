@@ -47,7 +47,7 @@ func (n *control) deletionWarning(ctx context.Context, network string, skipsFina
 		return "", 0
 	}
 	if net.Properties.FinalBackupDays > 0 && !skipsFinal {
-		return "", net.Properties.FinalBackupDays
+		return keptDisksWarning(&net.Properties), net.Properties.FinalBackupDays
 	}
 	subject, data := "the network "+name, "data"
 	if net.Properties.LedgerType != "" {
@@ -72,6 +72,16 @@ func (n *control) deletionWarning(ctx context.Context, network string, skipsFina
 		lacks = "no backup that can be restored"
 	}
 	return fmt.Sprintf("%s has %s in its stores, so deleting it loses its %s for good. `synod backup create %s` makes one", subject, lacks, data, name), 0
+}
+
+// keptDisksWarning returns a warning if the server will refuse the final backup. The status may be seconds old, so the
+// server decides.
+func keptDisksWarning(props *networkProperties) string {
+	kept := props.condition(model.ConditionDisksKept)
+	if kept.Status != "True" {
+		return ""
+	}
+	return "a final backup cannot include kept disks, so the deletion fails until you have moved them out of the data directory: " + kept.Message
 }
 
 // newerThanBackups returns a warning unless the newest backup that can be restored is known to have all transactions.

@@ -99,6 +99,7 @@ const ReasonKeepers = "Keepers"
 // Reasons of ConditionDisksKept.
 const (
 	ReasonNotRead      = "NotRead"      // a recovery has continued without the disks
+	ReasonSuspect      = "Suspect"      // a recovery cannot use them whole, and has not put them away yet
 	ReasonReplaced     = "Replaced"     // a user has given them up, by a restore in place
 	ReasonStartedEmpty = "StartedEmpty" // they are of a deleted network with the same name
 	ReasonUnclaimed    = "Unclaimed"    // they are volumes of Kubernetes whose claims were deleted

@@ -84,8 +84,11 @@ func (d *Driver) KeptDisks(_ context.Context, network string, _ bool) (reason, m
 	}
 	entries, _ := os.ReadDir(filepath.Join(dir, unreadDir)) // usually there is no such directory
 	if len(entries) == 0 {
-		reason, message = replacedDisks(dir)
-		return reason, message, nil
+		reason, message, err = d.markedDisks(network)
+		if reason == "" {
+			reason, message = replacedDisks(dir)
+		}
+		return reason, message, err
 	}
 	var ranges strings.Builder
 	for _, e := range entries {
@@ -94,4 +97,20 @@ func (d *Driver) KeptDisks(_ context.Context, network string, _ bool) (reason, m
 	}
 	return model.ReasonNotRead, fmt.Sprintf("the service has continued without the whole ledgers of some nodes, which may have committed transactions that the service lacks. "+
 		"%sKeep networks/%s/%s of the server's data directory: it may have the only copy", &ranges, filepath.Base(dir), unreadDir), nil
+}
+
+// markedDisks is KeptDisks for the disks that Stop will move to unreadDir. A recovery can wait for days before that.
+func (d *Driver) markedDisks(network string) (reason, message string, err error) {
+	all, err := d.ordinals(network)
+	var homes []string
+	for _, ordinal := range all {
+		if wasUnread(d.home(network, ordinal)) {
+			homes = append(homes, fmt.Sprintf("networks/%s/nodes/%d", strings.ToLower(network), ordinal))
+		}
+	}
+	if len(homes) == 0 {
+		return "", "", err
+	}
+	return model.ReasonSuspect, "a recovery cannot use the whole ledgers of some nodes, which may have committed transactions that the other disks lack. " +
+		"Keep " + strings.Join(homes, " and ") + " of the server's data directory: it may have the only copy", nil
 }

@@ -35,6 +35,11 @@ func TestFilesThatARecoveryCouldNotReadStay(t *testing.T) {
 	if disk, err := d.Furthest(ctx, "net-1"); err != nil || disk.Ordinal != 0 {
 		t.Fatalf("got %+v and %v, want the disk of node 0", disk, err)
 	}
+	// A deletion must stop for these disks before the recovery has moved them.
+	reason, message, err := d.KeptDisks(ctx, "net-1", true)
+	if err != nil || reason != model.ReasonSuspect || !strings.Contains(message, "Keep networks/net-1/nodes/1 and networks/net-1/nodes/3 of") {
+		t.Errorf("got %q, %q and %v, want the nodes 1 and 3", reason, message, err)
+	}
 	for ordinal := range 4 {
 		if err := errors.Join(d.SaveLedger(ctx, "net-1", ordinal), d.Stop(ctx, "net-1", ordinal, false)); err != nil {
 			t.Fatal(err)

@@ -1,7 +1,9 @@
+import { createElement } from 'react'
+import { renderToStaticMarkup } from 'react-dom/server'
 import { expect, test } from 'vitest'
 import type { Backup, Network } from '../../api/portal'
 import { leavesNone } from './backup_deletion'
-import { lackOf, outliving, unsaved } from './deletion'
+import { FinalBackup, lackOf, outliving, unsaved } from './deletion'
 
 const whole = { share: 'a', at: '2026-05-02T00:00:00Z' }
 const continuous = { ...whole, continual: true }
@@ -30,4 +32,13 @@ test('deleting backups warns unless one of the same network can still be restore
   for (const useless of [{ damage: 'a file is missing' }, { noRecoveryShares: true }, { networkDeleted: true }])
     expect(leavesNone([whole], [whole, { ...other, ...useless }])).toBe(true)
   expect(leavesNone([whole, other], [whole, other])).toBe(true)
+})
+
+test('a deletion promises no final backup while disks are kept', () => {
+  const says = (conditions: object[]) =>
+    renderToStaticMarkup(createElement(FinalBackup, { n: { status: { conditions } } as Network, days: 7 }))
+  expect(says([])).toContain('you can restore')
+  const refused = says([{ type: 'DisksKept', status: 'True', message: 'keep networks/bank/unread' }])
+  expect(refused).toContain('networks/bank/unread')
+  expect(refused).not.toContain('you can restore')
 })

@@ -7,7 +7,7 @@ import { remove } from '../../intents'
 import { Act } from '../../network/act'
 import { isLedger } from '../../network/kind'
 import { count } from '../../ui/format'
-import { Check, Notice, Time } from '../../ui/ui'
+import { Check, Notice, Time, plain } from '../../ui/ui'
 
 // outliving returns the backups that stay after a deletion. The status can name one that was deleted since, so the
 // store's list counts if it is known.
@@ -54,21 +54,32 @@ function Consequences({ n, skips, onSkips }: { n: api.Network; skips: boolean; o
   const days = stored.data?.finalBackupDays
   return (
     <>
-      {days && !skips ? (
-        <p>
-          Makes a final backup, and then stops all nodes and deletes their ledgers.{' '}
-          <b>For {count(days, 'day')}, you can restore the network</b> under Networks. Its other backups stay until
-          somebody deletes them.
-        </p>
-      ) : (
-        <Loss n={n} stored={stored} />
-      )}
+      {days && !skips ? <FinalBackup n={n} days={days} /> : <Loss n={n} stored={stored} />}
       {(!!days || stored.isError) && (
         <Check value={skips} onChange={onSkips}>
           Make no final backup
         </Check>
       )}
     </>
+  )
+}
+
+// FinalBackup promises a backup only if the server can make one.
+export function FinalBackup({ n, days }: { n: api.Network; days: number }) {
+  const kept = n.status.conditions?.find(c => c.type === 'DisksKept' && c.status === 'True')
+  if (kept)
+    return (
+      <Notice tone="attention">
+        A final backup cannot include kept disks, so the deletion fails until they have left the server’s data
+        directory: {plain(kept.message ?? '')}.
+      </Notice>
+    )
+  return (
+    <p>
+      Makes a final backup, and then stops all nodes and deletes their ledgers. If the backup fails, nothing is deleted.{' '}
+      <b>For {count(days, 'day')}, you can restore the network</b> under Networks. Its other backups stay until somebody
+      deletes them.
+    </p>
   )
 }
 
