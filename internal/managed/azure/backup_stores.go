@@ -5,7 +5,6 @@ import (
 	"errors"
 	"net/http"
 	"path"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -17,9 +16,6 @@ import (
 
 // A request that names no store means the network's own. Its address may have keys, which the API never
 // returns, so only the server can fill it in.
-
-// backupName matches the names that package backupjob gives to backups. Its group is the network's name.
-var backupName = regexp.MustCompile(`^(.+)-(?:\d{8}-\d{6}(?:-final)?|live-[0-9a-f]{8})(?:-\d{1,5})?$`)
 
 // networksNamed returns the networks of the subscription with a name that the caller may read: only that of the
 // request's group, if it has one. A deleted network stands in for a missing one, because its backups outlive it.
@@ -134,10 +130,7 @@ func (s *Server) storesOf(n model.Network, asOf time.Time) (addresses []string) 
 // findBackup returns a backup as its manifest describes it, with the address of its store in Target. Unless
 // from names a store, it looks in those of the backup's network, and then in those of another one.
 func (s *Server) findBackup(c *call, from model.RestoreSource, asOf time.Time, network string) (model.BackupRecord, error) {
-	source := ""
-	if match := backupName.FindStringSubmatch(from.Share); match != nil {
-		source = match[1]
-	}
+	source := model.ParseBackupName(from.Share).Network
 	addresses, err := s.storesFor(c, from.Target, asOf, source, network)
 	if err == nil && from.Target == "" && asOf.IsZero() && source != "" {
 		addresses, err = s.withFinalStores(c, addresses, source)

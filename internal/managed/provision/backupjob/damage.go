@@ -61,8 +61,8 @@ func (r *Runner) withdraw(id model.NetworkID, name string, cause error) {
 
 // recordOfEntry describes a backup for clients. Of one without a manifest, only the name says something.
 func recordOfEntry(e backup.Entry, address string) model.BackupRecord {
-	name := parseName(e.Name)
-	record := model.BackupRecord{Share: e.Name, Target: address, At: name.began, Continuous: name.key != ""}
+	name := model.ParseBackupName(e.Name)
+	record := model.BackupRecord{Share: e.Name, Target: address, At: name.Began, Continuous: name.Key != ""}
 	if e.Manifest != nil {
 		record = recordOf(e.Manifest, address)
 	}

@@ -164,7 +164,7 @@ func (r *Runner) ownerOf(ctx context.Context, n model.Network) (backup.Owner, er
 	}
 	source := ""
 	if n.Desired.RestoreFrom != nil {
-		source = parseName(n.Desired.RestoreFrom.Share).network
+		source = model.ParseBackupName(n.Desired.RestoreFrom.Share).Network
 	}
 	isSource := func(other model.Network) bool {
 		return slices.ContainsFunc(other.Status.OwnServices(), func(key string) bool { return slices.Contains(n.Status.Inherited, key) })
@@ -186,7 +186,7 @@ func (r *Runner) ownerOf(ctx context.Context, n model.Network) (backup.Owner, er
 	return backup.Owner{
 		Network: n.ID.ResourceID(),
 		Named: func(name string) bool {
-			network := parseName(name).network
+			network := model.ParseBackupName(name).Network
 			return strings.EqualFold(network, n.ID.Name) || source != "" && strings.EqualFold(network, source)
 		},
 		Has: func(m *backup.Manifest) bool {

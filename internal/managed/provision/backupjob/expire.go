@@ -63,7 +63,7 @@ func (r *Runner) expireIn(ctx context.Context, address string, deleted []model.D
 		needsIt := func(n model.Network) bool {
 			return n.Desired.RestoreFrom != nil && n.Desired.RestoreFrom.Share == name && !isOpen(n)
 		}
-		if !parseName(name).final || slices.ContainsFunc(existing, needsIt) {
+		if !model.ParseBackupName(name).Final || slices.ContainsFunc(existing, needsIt) {
 			continue
 		}
 		m, err := backup.Read(ctx, st, name)

@@ -21,11 +21,8 @@ import (
 // quorum. Only stopped nodes have written their last entry, but they cannot start again without a recovery. So the
 // complete files are copied while the nodes run: if the store fails, the network is as before.
 
-// finalSuffix ends the name of a final backup. Earlier releases take such a backup for one that a user has named.
-const finalSuffix = "-final"
-
 // finalName returns the name of the final backup of a deletion.
-func finalName(n model.Network, op model.Operation) string { return Name(n, op) + finalSuffix }
+func finalName(n model.Network, op model.Operation) string { return Name(n, op) + model.FinalSuffix }
 
 // BeginFinal copies the complete ledger files of a network whose nodes may be running. The driver must be a driver.Local.
 func (r *Runner) BeginFinal(ctx context.Context, n model.Network, op model.Operation) error {

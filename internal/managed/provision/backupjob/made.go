@@ -138,7 +138,9 @@ func (r *Runner) compareWithMade(ctx context.Context, st backupstore.Store, addr
 		return err
 	}
 	for _, n := range networks {
-		isNamed := func(b model.BackupRecord) bool { return strings.EqualFold(parseName(b.Share).network, n.ID.Name) }
+		isNamed := func(b model.BackupRecord) bool {
+			return strings.EqualFold(model.ParseBackupName(b.Share).Network, n.ID.Name)
+		}
 		if StoreOf(root, n.ID).String() != st.String() || !slices.ContainsFunc(records, isNamed) {
 			continue
 		}

@@ -30,13 +30,13 @@ type nameScope struct{ store, network string }
 func Name(n model.Network, op model.Operation) string { return nameAt(n, op.StartedAt) }
 
 func nameAt(n model.Network, at time.Time) string {
-	return strings.ToLower(n.ID.Name) + "-" + at.UTC().Format(nameTime)
+	return strings.ToLower(n.ID.Name) + "-" + at.UTC().Format(model.BackupNameTime)
 }
 
 // recordedName returns the name that an operation has chosen, or "".
 func recordedName(n model.Network, op model.Operation) string {
 	for _, step := range slices.Backward(op.Steps) {
-		if step.Name == nameStep && strings.EqualFold(parseName(step.Message).network, n.ID.Name) {
+		if step.Name == nameStep && strings.EqualFold(model.ParseBackupName(step.Message).Network, n.ID.Name) {
 			return step.Message
 		}
 	}

@@ -26,7 +26,7 @@ func (r *Runner) numbersOf(ctx context.Context, st backupstore.Store, id model.N
 	numbers = map[string]uint32{}
 	for _, name := range names {
 		number, ok := known[name]
-		if !ok || parseName(name).key != "" { // a continuous backup gets a new number when it grows
+		if !ok || model.ParseBackupName(name).Key != "" { // a continuous backup gets a new number when it grows
 			m, err := backup.Read(ctx, st, name)
 			if err != nil {
 				if !errors.Is(err, backupstore.ErrNotFound) && !errors.Is(err, backup.ErrDamaged) {
@@ -68,14 +68,14 @@ func (r *Runner) numbering(ctx context.Context, st backupstore.Store, id model.N
 
 // wholeNewestFirst returns the backups among names that are not continuous. names are those of namesOf.
 func (r *Runner) wholeNewestFirst(ctx context.Context, st backupstore.Store, id model.NetworkID, names []string) []string {
-	whole := slices.DeleteFunc(slices.Clone(names), func(name string) bool { return parseName(name).key != "" })
+	whole := slices.DeleteFunc(slices.Clone(names), func(name string) bool { return model.ParseBackupName(name).Key != "" })
 	known, _ := r.numbersOf(ctx, st, id, whole)
 	numbers := maps.Clone(known)
 	// Of a backup whose manifest cannot be read, only the name says that it follows another one.
 	var before uint32
 	for _, name := range slices.Backward(whole) {
 		_, ok := numbers[name]
-		if !ok && !model.Postdated(parseName(name).began, r.o.Now()) {
+		if !ok && !model.Postdated(model.ParseBackupName(name).Began, r.o.Now()) {
 			numbers[name] = before
 		}
 		before = numbers[name]

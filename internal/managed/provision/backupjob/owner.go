@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -19,36 +18,10 @@ import (
 // A store may have the backups of other networks, of a deleted network with the same name, and of a network with
 // the same resource ID on another server. Only the key of the service tells them all apart.
 
-// nameTime is the form of the time in the name of a backup.
-const nameTime = "20060102-150405"
-
-// nameForm matches the results of Name, finalName and continuousChain: the network, and then a time or the beginning of a key's ID.
-var nameForm = regexp.MustCompile(`^(.+?)-(?:(\d{8}-\d{6})(?:-final)?|live-([0-9a-f]{8})(?:-\d{1,5})?)$`)
-
-// backupName is the parsed name of a backup. It is zero if no server has chosen the name.
-type backupName struct {
-	network string
-	began   time.Time // zero for a continuous backup
-	key     string    // "" for any other
-	final   bool      // the last backup of a deleted network
-}
-
-func parseName(name string) backupName {
-	parts := nameForm.FindStringSubmatch(name)
-	if parts == nil {
-		return backupName{}
-	}
-	parsed := backupName{network: parts[1], key: parts[3], final: strings.HasSuffix(name, finalSuffix)}
-	if began, err := time.Parse(nameTime, parts[2]); err == nil {
-		parsed.began = began
-	}
-	return parsed
-}
-
 // namesOf returns the names in a store that may be backups of a network, in descending order.
 func namesOf(ctx context.Context, st backupstore.Store, id model.NetworkID) ([]string, error) {
 	names, err := st.Dirs(ctx)
-	names = slices.DeleteFunc(names, func(name string) bool { return !strings.EqualFold(parseName(name).network, id.Name) })
+	names = slices.DeleteFunc(names, func(name string) bool { return !strings.EqualFold(model.ParseBackupName(name).Network, id.Name) })
 	slices.Reverse(names)
 	return names, err
 }
@@ -69,13 +42,13 @@ func owns(n model.Network, e backup.Entry) bool {
 		certain := m.Number > 0 && !slices.Contains(n.Status.Inherited, key)
 		return slices.Contains(keys, key) && (certain || !m.UpdatedAt.Before(n.CreatedAt))
 	}
-	switch name := parseName(e.Name); {
-	case !strings.EqualFold(name.network, n.ID.Name):
+	switch name := model.ParseBackupName(e.Name); {
+	case !strings.EqualFold(name.Network, n.ID.Name):
 		return false
-	case name.key != "":
-		return slices.ContainsFunc(keys, func(key string) bool { return strings.HasPrefix(key, name.key) })
+	case name.Key != "":
+		return slices.ContainsFunc(keys, func(key string) bool { return strings.HasPrefix(key, name.Key) })
 	default:
-		return !name.began.Before(n.CreatedAt.Truncate(time.Second))
+		return !name.Began.Before(n.CreatedAt.Truncate(time.Second))
 	}
 }
 

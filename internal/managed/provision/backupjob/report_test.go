@@ -226,7 +226,7 @@ func TestOlderBackupsAreCheckedInTurn(t *testing.T) {
 
 func TestHungStoreIsUnknownAndRaisesTheAlert(t *testing.T) {
 	t.Parallel()
-	g := newRig(t, model.BackupPolicy{Every: 24 * time.Hour})
+	g := newRig(t, model.BackupPolicy{Every: 24 * time.Hour, Target: "store:default"})
 	db, err := model.OpenStore(t.Context(), filepath.Join(t.TempDir(), "server.db"), time.Now)
 	g.must(err)
 	defer func() { g.must(db.Close()) }()
@@ -345,8 +345,8 @@ func TestNewNetworkIsBackedUpUnaskedAndToldOfItsStore(t *testing.T) {
 	if g.n.Condition(model.ConditionBackupOffServer).Status != "False" {
 		t.Errorf("got %+v, want a task", g.n.Status.Conditions)
 	}
-	if g.after(defaultFirstAfter-time.Second).r.due(g.n) || !g.after(time.Second).r.due(g.n) {
-		t.Errorf("want the first backup after %v", defaultFirstAfter)
+	if g.after(unhurriedFirstAfter-time.Second).r.due(g.n) || !g.after(time.Second).r.due(g.n) {
+		t.Errorf("want the first backup after %v", unhurriedFirstAfter)
 	}
 	g.after(firstWithin).shows("False NoBackup")
 	g.n.Desired.Backup.Target = "store:bucket"

@@ -20,9 +20,9 @@ const (
 	scheduleEvery = 2 * time.Second
 	// firstWithin is the age up to which a network without a backup raises no warning.
 	firstWithin = 2 * time.Minute
-	// defaultFirstAfter is the age of a network at its first backup, if nobody has changed the default policy. A backup at
-	// once would have no data, and would put its proposals between the founders' first steps.
-	defaultFirstAfter = 15 * time.Minute
+	// unhurriedFirstAfter is the age of a network at its first backup, if that is not urgent. A backup at once would have
+	// no data, and would put its proposals between the founders' first steps.
+	unhurriedFirstAfter = 15 * time.Minute
 	// scriptGap is how long a backup ahead of the schedule waits after an operation other than the creation. That may
 	// be one of a script, whose next one would end the backup.
 	scriptGap = 15 * time.Second
@@ -119,12 +119,14 @@ func (r *Runner) due(n model.Network) bool {
 	return model.Postdated(last, now) || now.Sub(cmp.Or(last, n.Status.MadeAt)) >= every
 }
 
-// firstAfter returns the age before which a network gets no scheduled backup.
+// firstAfter returns the age before which a network gets no scheduled backup. The first one is urgent if the policy may
+// lose less than a day, or if it has to show that a chosen store works.
 func firstAfter(n model.Network) time.Duration {
-	if n.Desired.Backup == model.DefaultBackupPolicy() {
-		return defaultFirstAfter
+	p := n.Desired.Backup
+	if p.Continuous || p.Every < 24*time.Hour || p.Target != "" {
+		return 0
 	}
-	return 0
+	return unhurriedFirstAfter
 }
 
 // hasOldNodes reports whether a backup would send proposals to nodes that are too old. Right after the server's start,

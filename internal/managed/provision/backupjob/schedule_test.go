@@ -70,7 +70,7 @@ func TestReplacedSnapshotsStayForARestore(t *testing.T) {
 
 func TestFirstBackupBeginsAtCreationAndGivesWay(t *testing.T) {
 	t.Parallel()
-	g := newRig(t, model.BackupPolicy{Every: 24 * time.Hour})
+	g := newRig(t, model.BackupPolicy{Every: 24 * time.Hour, Target: "store:default"})
 	store, err := model.OpenStore(t.Context(), filepath.Join(t.TempDir(), "server.db"), func() time.Time { return g.now })
 	g.must(err)
 	t.Cleanup(func() { _ = store.Close() })
@@ -106,5 +106,21 @@ func TestFirstBackupBeginsAtCreationAndGivesWay(t *testing.T) {
 	g.backUp()
 	if g.after(0).r.due(g.n) {
 		t.Error("a second backup is due at once")
+	}
+}
+
+func TestFirstBackupWaitsUnlessItIsUrgent(t *testing.T) {
+	const day = 24 * time.Hour
+	for policy, waits := range map[model.BackupPolicy]bool{
+		{Every: day, Keep: 3}:                true,
+		{Every: 7 * day}:                     true,
+		{Every: time.Hour}:                   false,
+		{Every: day, Continuous: true}:       false,
+		{Every: day, Target: "store:bucket"}: false,
+	} {
+		got := firstAfter(model.Network{Desired: model.Desired{Backup: policy}})
+		if (got > 0) != waits {
+			t.Errorf("%+v: got %v, want a wait: %t", policy, got, waits)
+		}
 	}
 }

@@ -49,7 +49,7 @@ func recordOf(m *backup.Manifest, address string) model.BackupRecord {
 		Continuous: m.Continuous, Region: m.Region, LedgerType: m.LedgerType, AfterReboot: m.AfterReboot, Service: model.ServiceKey(m.Service),
 		NoRecoveryShares: m.NoRecoveryShares, Erased: uint64(m.Erased.SeqNo),
 	}
-	if parseName(m.Name).final {
+	if model.ParseBackupName(m.Name).Final {
 		b.ExpiresAt = m.UpdatedAt.Add(model.FinalBackupKept)
 	}
 	return b

@@ -73,17 +73,17 @@ var errOtherNetwork = fmt.Errorf("%w: its manifest names the service of another 
 // keysByName returns the keys of the network of which the server knows that it has made a backup. last is the
 // transaction that the server has verified then, or zero.
 func (r *Runner) keysByName(ctx context.Context, networks []model.Network, st backupstore.Store, from model.RestoreSource) (keys []string, last synod.TxID, err error) {
-	name := parseName(from.Share)
+	name := model.ParseBackupName(from.Share)
 	root, err := r.openStore(from.Target)
 	if err != nil {
 		return nil, last, err
 	}
 	for _, n := range networks {
-		if !strings.EqualFold(n.ID.Name, name.network) || StoreOf(root, n.ID).String() != st.String() {
+		if !strings.EqualFold(n.ID.Name, name.Network) || StoreOf(root, n.ID).String() != st.String() {
 			continue
 		}
-		if name.key != "" {
-			if slices.ContainsFunc(n.Status.OwnServices(), func(key string) bool { return strings.HasPrefix(key, name.key) }) {
+		if name.Key != "" {
+			if slices.ContainsFunc(n.Status.OwnServices(), func(key string) bool { return strings.HasPrefix(key, name.Key) }) {
 				keys = append(keys, keysOf(n)...)
 			}
 			continue
@@ -103,7 +103,7 @@ func (r *Runner) keysByName(ctx context.Context, networks []model.Network, st ba
 // keysByManifest returns the keys of the networks that have had the service of a manifest. If these have other
 // names than the backup, and a network had that name at the time, the backup must be that network's.
 func keysByManifest(networks []model.Network, m *backup.Manifest) []string {
-	name, service := parseName(m.Name), model.ServiceKey(m.Service)
+	name, service := model.ParseBackupName(m.Name), model.ServiceKey(m.Service)
 	var withService, withName []string
 	ranHere := false
 	for _, n := range networks {
@@ -112,9 +112,9 @@ func keysByManifest(networks []model.Network, m *backup.Manifest) []string {
 		if own || (isOpen(n) && slices.Contains(keysOf(n), service)) {
 			withService = append(withService, keysOf(n)...)
 		}
-		if !strings.EqualFold(n.ID.Name, name.network) {
+		if !strings.EqualFold(n.ID.Name, name.Network) {
 			ranHere = ranHere || own
-		} else if n.Status.ServiceCertificate != "" && !name.began.Before(n.CreatedAt.Truncate(time.Second)) {
+		} else if n.Status.ServiceCertificate != "" && !name.Began.Before(n.CreatedAt.Truncate(time.Second)) {
 			withName = append(withName, keysOf(n)...)
 		}
 	}
