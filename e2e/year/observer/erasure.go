@@ -41,7 +41,7 @@ func (o *Observer) CheckErasure(ctx context.Context, s Status, cut time.Time) er
 		return err
 	}
 	// The message then excepts another network's disks and backups, which the observer cannot tell from this one's.
-	onlyNodes := strings.Contains(claim.Message, "Not checked:")
+	onlyNodes := strings.Contains(claim.Message, "has no record of the network")
 	wanted := func(path string) bool { return !onlyNodes || strings.HasPrefix(path, "networks/") }
 	o.reading.Lock()
 	defer o.reading.Unlock()

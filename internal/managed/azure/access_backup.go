@@ -116,7 +116,7 @@ func (s *Server) holdsOnBackup(ctx context.Context, roles []model.RoleAssignment
 		return slices.Contains(n.Status.OwnServices(), b.Service), nil // a wrong clock may have dated it
 	}
 	// The network is deleted, or restored. Those who had a role on the deleted one keep its backups.
-	deleted, at, err := s.Store.DeletedNetwork(ctx, id)
+	deleted, at, err := s.deletedWith(ctx, id, b.Service)
 	if errors.Is(err, model.ErrNotFound) {
 		return false, nil
 	}

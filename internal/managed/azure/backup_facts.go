@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"time"
 
 	"synod/internal/managed/model"
 )
@@ -18,13 +19,17 @@ func (s *Server) describeBackups(ctx context.Context, backups []model.BackupReco
 	if err != nil {
 		return err
 	}
+	deleted, err := s.DeletedNetworks(ctx)
+	if err != nil {
+		return err
+	}
 	known := map[[2]string]lineage{}
 	for i := range backups {
 		b := &backups[i]
 		key := [2]string{b.Network, b.Service}
 		l, found := known[key]
 		if !found {
-			l, err = s.lineageOf(ctx, networks, *b)
+			l, err = s.lineageOf(ctx, networks, deleted, *b)
 			known[key] = l
 		}
 		if err != nil {
@@ -32,7 +37,7 @@ func (s *Server) describeBackups(ctx context.Context, backups []model.BackupReco
 		}
 		b.NetworkDeleted = l.deleted != nil
 		for _, status := range l.existing {
-			b.BlocksErasure = b.BlocksErasure || status.BlocksErasure(*b)
+			b.BlocksErasure = b.BlocksErasure || status.BlocksErasure(*b, deleted)
 			b.RestoreWarning = cmp.Or(b.RestoreWarning, status.RestoreWarning(*b))
 		}
 		if l.deleted != nil {
@@ -46,10 +51,10 @@ func (s *Server) describeBackups(ctx context.Context, backups []model.BackupReco
 type lineage struct {
 	// existing has the backup's own network. If that is gone, it has those that were restored from it.
 	existing []model.Status
-	deleted  *model.Status // of the last deleted network with the backup's resource ID; nil while the backup's own exists
+	deleted  *model.Status // of the deleted network with the backup's resource ID; nil while the backup's own exists
 }
 
-func (s *Server) lineageOf(ctx context.Context, networks []model.Network, b model.BackupRecord) (lineage, error) {
+func (s *Server) lineageOf(ctx context.Context, networks []model.Network, deleted []model.Deleted, b model.BackupRecord) (lineage, error) {
 	var l lineage
 	id, managed := networkOf(b.Network)
 	for _, n := range networks {
@@ -57,17 +62,42 @@ func (s *Server) lineageOf(ctx context.Context, networks []model.Network, b mode
 		if hasNoKey || slices.Contains(n.Status.OwnServices(), b.Service) {
 			return lineage{existing: []model.Status{n.Status}}, nil
 		}
-		if n.Status.HasHad(b.Service) {
+		_, related := n.Status.SharedWith(b.Service, deleted)
+		if related && (b.Service != "" || n.ID.Key() == id.Key()) {
 			l.existing = append(l.existing, n.Status)
 		}
 	}
 	if !managed {
 		return l, nil
 	}
-	n, _, err := s.Store.DeletedNetwork(ctx, id)
+	n, _, err := s.deletedWith(ctx, id, b.Service)
 	if errors.Is(err, model.ErrNotFound) {
 		return l, nil
 	}
 	l.deleted = &n.Status
 	return l, err
+}
+
+// DeletedNetworks returns the deleted networks of which the server keeps backups.
+func (s *Server) DeletedNetworks(ctx context.Context) ([]model.Deleted, error) {
+	if s.Deleted == nil {
+		return nil, nil
+	}
+	return s.Deleted(ctx)
+}
+
+// deletedWith is Store.DeletedNetwork for a backup. If the name was deleted several times, it prefers the network that ran
+// the backup's service.
+func (s *Server) deletedWith(ctx context.Context, id model.NetworkID, service string) (model.Network, time.Time, error) {
+	deleted, err := s.DeletedNetworks(ctx)
+	if err != nil {
+		return model.Network{}, time.Time{}, err
+	}
+	for _, d := range deleted {
+		if d.ID.Key() == id.Key() && slices.Contains(d.Status.OwnServices(), service) {
+			d.ID = id
+			return d.Network, d.At, nil
+		}
+	}
+	return s.Store.DeletedNetwork(ctx, id)
 }

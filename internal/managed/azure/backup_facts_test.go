@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"synod/internal/crypto/identity"
 	"synod/internal/lab/testkit"
 	"synod/internal/managed/api"
 	"synod/internal/managed/model"
@@ -110,5 +111,52 @@ func TestRestoreTakesNoStoreFromAFailedCreation(t *testing.T) {
 	b.restore(202, "eve", bankPath, "")
 	if got := b.named("bank").Desired.Backup; got != want {
 		t.Errorf("got the policy %+v, want that of the deleted network, %+v", got, want)
+	}
+}
+
+func TestFinalBackupOutlastsASecondDeletionOfItsName(t *testing.T) {
+	b := newRestoreBench(t)
+	b.Deleted = b.Store.DeletedNetworks
+	b.grant("eve", "owner", "/")
+	first := b.named("bank").Desired
+	b.ListBackups = func(_ context.Context, address string) ([]model.BackupRecord, error) {
+		if address != first.Backup.Target {
+			return nil, nil
+		}
+		return []model.BackupRecord{b.manifest}, nil
+	}
+	b.want(t, 200, "PATCH", bankPath+ownQuery, `{"properties":{"deleteProtection":false}}`)
+	b.want(t, 202, "DELETE", bankPath+azure, "")
+	b.finish(t)
+	b.want(t, 201, "PUT", bankPath+ownQuery, ownBody(""))
+	finish(t.Context(), t, b.Store, &model.Error{Code: model.CodeOperationTimedOut, Message: "no node has started"})
+	b.want(t, 202, "DELETE", bankPath+azure, "")
+	b.finish(t)
+
+	listed := b.as(t, "eve", "GET", sub+"/providers/Microsoft.ConfidentialLedger/backups"+ownQuery, "")
+	if !strings.Contains(listed.body, b.manifest.Share) {
+		t.Errorf("got %s, want the backup of the first network", listed.body)
+	}
+	b.restore(202, "eve", bankPath, "")
+	got := b.named("bank").Desired
+	if got.NodeCount != first.NodeCount || got.Backup.Target != first.Backup.Target || len(got.RestoreFrom.Services) != 1 {
+		t.Errorf("got %+v, want the settings and the key of the first network", got)
+	}
+}
+
+func TestListMarksALaterBackupOfADeletedPredecessor(t *testing.T) {
+	b := newRestoreBench(t)
+	restored := model.Identity{Certificate: testkit.Must(identity.NewMember("service", "", time.Now())).CertPEM, From: b.clock.now()}
+	successor := b.named("bank")
+	predecessor := model.Deleted{Network: successor}
+	predecessor.Status.PreviousIdentities = []model.Identity{restored}
+	b.Deleted = func(context.Context) ([]model.Deleted, error) { return []model.Deleted{predecessor}, nil }
+	successor.Status.ServiceCertificate = restored.Certificate
+	successor.Status.Retention = &model.Retention{Horizon: 5, Erased: 5}
+	testkit.NoError(t, b.Store.PutStatus(t.Context(), successor.ID, successor.Status))
+	backups := []model.BackupRecord{b.manifest}
+	testkit.NoError(t, b.describeBackups(t.Context(), backups))
+	if !backups[0].BlocksErasure || !backups[0].NetworkDeleted {
+		t.Errorf("got %+v, want it to block the erasure", backups[0])
 	}
 }

@@ -43,7 +43,7 @@ func (s *Server) originOf(c *call, b model.BackupRecord) (origin, error) {
 	}
 	id, managed := networkOf(b.Network)
 	if managed {
-		n, at, err := s.Store.DeletedNetwork(ctx, id)
+		n, at, err := s.deletedWith(ctx, id, b.Service)
 		if err != nil && !errors.Is(err, model.ErrNotFound) {
 			return origin{}, err
 		}
@@ -131,7 +131,8 @@ func (s *Server) restoreFrom(c *call, g model.Group, in api.RestoreRequest, from
 	switch {
 	case errors.Is(err, model.ErrNotFound):
 		cond = model.Precondition{NoneMatch: true, NetworksMax: s.NetworksMax}
-		if n, _, err = s.Store.DeletedNetwork(ctx, c.id()); errors.Is(err, model.ErrNotFound) {
+		n, _, err = s.deletedWith(ctx, c.id(), o.backup.Service)
+		if errors.Is(err, model.ErrNotFound) {
 			n, err = model.Network{Desired: s.newDesired()}, nil
 		}
 	case err != nil:

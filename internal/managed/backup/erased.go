@@ -135,10 +135,9 @@ func peekList(ctx context.Context, st backupstore.Store, key string) (list, erro
 type Owner struct {
 	Network string                 // as in its manifests
 	Named   func(name string) bool // the backup may be the network's
-	Has     func(*Manifest) bool
-	// Shared returns up to which entry a backup has the network's present history. Beyond that, it may have rows that the
-	// network has deleted since, whatever its own numbers say. It gets nil for files that no manifest explains.
-	Shared func(*Manifest) synod.SeqNo
+	// Shared returns whether the backups of a service are the network's, and up to which entry they have its present history.
+	// It gets the certificate in a manifest, or "" for files that no manifest explains.
+	Shared func(service string) (upTo synod.SeqNo, isOwn bool)
 }
 
 // Remains says how far a network's data in a store is erased.
@@ -179,16 +178,19 @@ func Erase(ctx context.Context, st backupstore.Store, owner Owner, wanted Erased
 		switch {
 		case errors.Is(err, backupstore.ErrNotFound), errors.Is(err, ErrDamaged) && !errors.Is(err, ErrLaterFormat): // its files tell
 			dirs = append(dirs, name+"/")
+			continue
 		case err != nil:
 			return found, err
-		case !owner.Has(m):
-			foreign = append(foreign, m.key(""))
-		default:
-			found.lower(m.Erased, holder)
-			found.lower(Erased{SeqNo: owner.Shared(m)}, holder)
-			explained = append(explained, m.key(""))
-			dirs = append(dirs, m.key(""))
 		}
+		shared, isOwn := owner.Shared(m.Service)
+		if !isOwn {
+			foreign = append(foreign, m.key(""))
+			continue
+		}
+		found.lower(m.Erased, holder)
+		found.lower(Erased{SeqNo: shared}, holder)
+		explained = append(explained, m.key(""))
+		dirs = append(dirs, m.key(""))
 	}
 	if found.Erased.SeqNo == 0 {
 		return found, nil
@@ -198,7 +200,7 @@ func Erase(ctx context.Context, st backupstore.Store, owner Owner, wanted Erased
 	})
 	// A failure shows below, as a file that stays. The credentials need not allow deletion.
 	_ = dropAllOutdated(ctx, st, owner, dirs)
-	unexplained := owner.Shared(nil)
+	unexplained, _ := owner.Shared("")
 	// holds returns up to which entry an object is erased. has is false if the object does not matter.
 	holds := func(key string) (upTo synod.SeqNo, has bool) {
 		upTo, has = erasedIn(key)

@@ -83,8 +83,8 @@ func flipMiddle(b []byte) []byte {
 
 func (n *pruningNode) wantRemains(st backupstore.Store, erased synod.SeqNo, holder string) {
 	n.t.Helper()
-	owner := Owner{Network: about.Network, Named: func(string) bool { return true }, Has: func(*Manifest) bool { return true }}
-	owner.Shared = func(*Manifest) synod.SeqNo { return n.about.Erased.SeqNo }
+	owner := Owner{Network: about.Network, Named: func(string) bool { return true }}
+	owner.Shared = func(string) (synod.SeqNo, bool) { return n.about.Erased.SeqNo, true }
 	got, err := Erase(n.t.Context(), st, owner, n.about.Erased)
 	if err != nil || got.Erased.SeqNo != erased || !strings.Contains(got.Holder, holder) || (holder == "") != (got.Holder == "") {
 		n.t.Errorf("got %+v, %v, want erased up to %d, and the holder %q", got, err, erased, holder)

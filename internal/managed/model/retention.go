@@ -77,10 +77,28 @@ func (s Status) SharedUpTo(service string) uint64 {
 	return lowest
 }
 
+// Continues reports whether the network's history has a service that another network ran.
+func (s Status) Continues(other Status) bool {
+	return slices.ContainsFunc(other.OwnServices(), s.HasHad)
+}
+
+// SharedWith decides whether the backups of a service count for the network's erasure. They do if the service is in its
+// history, or in that of a deleted network from which it was restored: that one may have had a recovery after the restored
+// backup. Beyond upTo, such a backup may have rows that the network has deleted, whatever its own numbers say. A backup that
+// names no service counts, so the caller must go by its name.
+func (s Status) SharedWith(service string, deleted []Deleted) (upTo uint64, counts bool) {
+	if service == "" || s.HasHad(service) {
+		return s.SharedUpTo(service), true
+	}
+	hadIt := func(d Deleted) bool { return d.Status.HasHad(service) && s.Continues(d.Status) }
+	return 1, slices.ContainsFunc(deleted, hadIt) // only the first entry is known to be in both ledgers
+}
+
 // BlocksErasure reports whether a backup may have what the network's members have voted to erase.
-func (s Status) BlocksErasure(b BackupRecord) bool {
+func (s Status) BlocksErasure(b BackupRecord, deleted []Deleted) bool {
 	voted := s.Retention.OrZero()
-	return voted.Horizon > 0 && s.HasHad(b.Service) && min(b.Erased, s.SharedUpTo(b.Service)) < voted.Needed()
+	shared, counts := s.SharedWith(b.Service, deleted)
+	return voted.Horizon > 0 && counts && min(b.Erased, shared) < voted.Needed()
 }
 
 // RestoreWarning says in whole sentences what the restore of a backup would undo of the network's retention, or returns "".

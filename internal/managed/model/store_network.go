@@ -240,12 +240,20 @@ func (s *Store) writeNetwork(ctx context.Context, tx *sql.Tx, n Network) error {
 	return err
 }
 
+// earlierMark follows the key of a deleted network once a later one with its name is deleted too. No name has this character.
+const earlierMark = "#"
+
 // DeleteNetwork removes the record of a network, or returns ErrNotFound. It keeps the last state
 // for DeletedNetwork. A running operation is not changed: the caller ends it afterwards.
 func (s *Store) DeleteNetwork(ctx context.Context, id NetworkID) error {
 	s.observations.forget(id)
 	return s.change(ctx, func(tx *sql.Tx) error {
-		_, err := tx.ExecContext(ctx, `INSERT OR REPLACE INTO deleted_networks (key, location, tags, desired, status, deleted_at)
+		// An earlier network with this name may still have backups, and only its record names their store and their keys.
+		_, err := tx.ExecContext(ctx, `UPDATE deleted_networks SET key = key || ? WHERE key = ?`, earlierMark+rand.Text(), id.Key())
+		if err != nil {
+			return err
+		}
+		_, err = tx.ExecContext(ctx, `INSERT INTO deleted_networks (key, location, tags, desired, status, deleted_at)
 			SELECT key, location, tags, desired, status, ? FROM networks WHERE key = ?`, formatTime(s.now()), id.Key())
 		if err != nil {
 			return err
@@ -263,10 +271,14 @@ func (s *Store) DeleteNetwork(ctx context.Context, id NetworkID) error {
 // DeletedNetwork returns the last state of a deleted network and the time of its deletion, or
 // ErrNotFound. It sets only ID, Location, Tags, Desired and Status.
 func (s *Store) DeletedNetwork(ctx context.Context, id NetworkID) (Network, time.Time, error) {
+	return s.deletedNetwork(ctx, id, id.Key())
+}
+
+func (s *Store) deletedNetwork(ctx context.Context, id NetworkID, key string) (Network, time.Time, error) {
 	n := Network{ID: id}
 	var tags, status, deleted string
 	var desired []byte
-	err := s.read.QueryRowContext(ctx, `SELECT location, tags, desired, status, deleted_at FROM deleted_networks WHERE key = ?`, id.Key()).
+	err := s.read.QueryRowContext(ctx, `SELECT location, tags, desired, status, deleted_at FROM deleted_networks WHERE key = ?`, key).
 		Scan(&n.Location, &tags, &desired, &status, &deleted)
 	if errors.Is(err, sql.ErrNoRows) {
 		return Network{}, time.Time{}, ErrNotFound
@@ -290,7 +302,7 @@ type Deleted struct {
 	At time.Time
 }
 
-// DeletedNetworks returns all that DeletedNetwork can return. Their IDs are in lower case.
+// DeletedNetworks returns the deleted networks, also several with one name. Their IDs are in lower case.
 func (s *Store) DeletedNetworks(ctx context.Context) ([]Deleted, error) {
 	var keys string
 	err := s.read.QueryRowContext(ctx, `SELECT coalesce(group_concat(key, ' '), '') FROM deleted_networks`).Scan(&keys)
@@ -300,9 +312,10 @@ func (s *Store) DeletedNetworks(ctx context.Context) ([]Deleted, error) {
 	var all []Deleted
 	for key := range strings.FieldsSeq(keys) {
 		var id NetworkID
-		id.Subscription, key, _ = strings.Cut(key, "/")
-		id.Group, id.Name, _ = strings.Cut(key, "/")
-		n, at, err := s.DeletedNetwork(ctx, id)
+		path, _, _ := strings.Cut(key, earlierMark)
+		id.Subscription, path, _ = strings.Cut(path, "/")
+		id.Group, id.Name, _ = strings.Cut(path, "/")
+		n, at, err := s.deletedNetwork(ctx, id, key)
 		if errors.Is(err, ErrNotFound) {
 			continue
 		}

@@ -264,10 +264,15 @@ func (p *Portal) backups(_ http.ResponseWriter, r *http.Request, n model.Network
 	if last := n.Status.LastBackup; last != nil && !last.VerifiedAt.IsZero() {
 		made[last.Share] = *last // its operation may be too old
 	}
+	deleted, err := p.c.ARM.DeletedNetworks(r.Context())
+	if err != nil {
+		return nil, err
+	}
 	own := []model.BackupRecord{}
 	for _, b := range all {
+		isOfPredecessor := b.NetworkDeleted && b.Service != "" && n.Status.BlocksErasure(b, deleted)
 		// By the network: another's name may begin with this one's.
-		if strings.EqualFold(b.Network, n.ID.ResourceID()) || b.NetworkDeleted && n.Status.BlocksErasure(b) {
+		if strings.EqualFold(b.Network, n.ID.ResourceID()) || isOfPredecessor {
 			if then, ok := made[b.Share]; ok && b.Damage == "" && b.Seqno == then.Seqno {
 				b.View, b.VerifiedAt = then.View, then.VerifiedAt
 			}

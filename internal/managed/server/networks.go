@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 
 	"synod/client"
@@ -181,13 +182,24 @@ func (r *running) forgetDeleted(ctx context.Context, all []model.Network) {
 func (n *Networks) backupsFor(ctx context.Context, network model.Network) ([]model.BackupRecord, error) {
 	target := network.Desired.Backup.Target
 	all, err := n.ListBackups(ctx, target)
-	if err != nil || target == "" || !n.Stores.HasDefault() {
+	if err != nil {
 		return all, err
 	}
-	earlier, err := n.ListBackups(ctx, "store:default")
+	var earlier []model.BackupRecord
+	if target != "" && n.Stores.HasDefault() {
+		earlier, err = n.ListBackups(ctx, "store:default")
+	}
 	for _, b := range earlier {
 		if !slices.ContainsFunc(all, func(other model.BackupRecord) bool { return other.Share == b.Share }) {
 			all = append(all, b)
+		}
+	}
+	if network.Status.Retention != nil { // an erasure also waits for the backups in the other named stores
+		for _, name := range slices.Sorted(maps.Keys(n.Stores.Named)) {
+			if name != "default" && "store:"+name != target {
+				others, _ := n.ListBackups(ctx, "store:"+name) // the condition HistoryErased reports a store that fails
+				all = append(all, others...)
+			}
 		}
 	}
 	slices.SortStableFunc(all, func(a, b model.BackupRecord) int { return b.At.Compare(a.At) })

@@ -1,7 +1,7 @@
 // Package backupjob makes the backups of managed networks: on request, by a schedule, continuously, or at a deletion. It
 // also lists them, tests them in a rehearsal, and fetches them for a restore.
 //
-// Package backup has the format and the stores. This package adds what needs a running network: ending its
+// Package backup has the format, and backupstore the stores. This package adds what needs a running network: ending its
 // ledger file, reading from its nodes, and reporting in its status.
 //
 // Invariants:
@@ -14,6 +14,6 @@
 // Goroutines: [Runner.Run] has one for each continuous backup, renewal, survey and search, and one for expiry. Several goroutines may use a Runner.
 //
 // Reading order: runner.go, state.go, schedule.go; backup.go, rotate.go, base.go, made.go, files.go (whole backups); continuous.go, chain.go
-// (continuous ones); final.go, expire.go (that of a deletion); pruned.go, erasure.go (after a vote for retention);
+// (continuous ones); final.go, expire.go (that of a deletion); pruned.go, erasure.go, family.go (after a vote for retention);
 // owner.go, order.go, retention.go; survey.go, damage.go, report.go (their health); stores.go, stage.go, rehearse.go.
 package backupjob

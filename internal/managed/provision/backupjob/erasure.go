@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"maps"
-	"path/filepath"
 	"slices"
 	"strings"
 	"time"
@@ -33,8 +32,10 @@ type search struct {
 
 	found   backup.Remains
 	failure string
-	hiding  string   // a store of the network that may keep deleted objects, and why
-	notes   []string // places that no search reaches
+	hiding  string // a store of the network that may keep deleted objects, and why
+	// elsewhere has the other places that may have what the search has found erased.
+	elsewhere    []string
+	isFromAbroad bool // the network was restored from one that this server does not know
 }
 
 func (r *Runner) searchDue(n model.Network) bool {
@@ -94,10 +95,11 @@ func (r *Runner) search(ctx context.Context, n model.Network, s *search) error {
 		return nil
 	}
 	lowest, objects := backup.Remains{Erased: wanted}, 0
-	owner, err := r.ownerOf(ctx, n)
+	family, err := r.familyOf(ctx, n)
 	if err != nil {
 		return err
 	}
+	owner := family.owner()
 	hiding := ""
 	for _, st := range stores {
 		found, err := backup.Erase(ctx, st.Store, owner, wanted)
@@ -113,12 +115,13 @@ func (r *Runner) search(ctx context.Context, n model.Network, s *search) error {
 			lowest.Holder += " (" + st.address + ")"
 		}
 	}
-	s.notes, err = r.unsearched(ctx, n, stores)
+	s.elsewhere, err = r.elsewhere(ctx, family, stores, uint64(lowest.Erased.SeqNo))
 	if err != nil {
 		return err
 	}
 	s.found = lowest
 	s.hiding = hiding
+	s.isFromAbroad = family.isFromAbroad()
 	s.asked = asked
 	s.read = s.began
 	s.again = time.Duration(objects) * searchPausePerObject
@@ -153,108 +156,6 @@ func (r *Runner) searchedStores(n model.Network) (stores []searched, err error) 
 func (r *Runner) hasUsed(ctx context.Context, n model.Network, st searched) bool {
 	made, err := r.madeBy(ctx, n, st.Store, st.address)
 	return err != nil || len(made) > 0 || sameStore(st.address, n.Desired.Backup.Target)
-}
-
-// ownerOf takes the backups of all services in a network's history for its own, also those from before a restore. If it was
-// restored from a network that is gone, nobody else would erase that network's backups, whatever their names.
-func (r *Runner) ownerOf(ctx context.Context, n model.Network) (backup.Owner, error) {
-	networks, err := r.o.Store.Networks(ctx, model.Filter{})
-	if err != nil {
-		return backup.Owner{}, err
-	}
-	source := ""
-	if n.Desired.RestoreFrom != nil {
-		source = model.ParseBackupName(n.Desired.RestoreFrom.Share).Network
-	}
-	isSource := func(other model.Network) bool {
-		return slices.ContainsFunc(other.Status.OwnServices(), func(key string) bool { return slices.Contains(n.Status.Inherited, key) })
-	}
-	if slices.ContainsFunc(networks, isSource) {
-		source = ""
-	}
-	deleted, err := r.deletedNetworks(ctx)
-	if err != nil {
-		return backup.Owner{}, err
-	}
-	// The deleted network may have had a recovery after the restored backup. The restored ledger lacks that service.
-	isAbandoned := func(m *backup.Manifest) bool {
-		key := model.ServiceKey(m.Service)
-		return !n.Status.HasHad(key) && slices.ContainsFunc(deleted, func(d model.Deleted) bool {
-			return d.Status.HasHad(key) && slices.ContainsFunc(d.Status.OwnServices(), n.Status.HasHad)
-		})
-	}
-	return backup.Owner{
-		Network: n.ID.ResourceID(),
-		Named: func(name string) bool {
-			network := model.ParseBackupName(name).Network
-			return strings.EqualFold(network, n.ID.Name) || source != "" && strings.EqualFold(network, source)
-		},
-		Has: func(m *backup.Manifest) bool {
-			return m.Service == "" || n.Status.HasHad(model.ServiceKey(m.Service)) || isAbandoned(m)
-		},
-		Shared: func(m *backup.Manifest) synod.SeqNo {
-			if m == nil {
-				return synod.SeqNo(n.Status.SharedUpTo(""))
-			}
-			if isAbandoned(m) {
-				return 1 // only the first entry is known to be in both ledgers
-			}
-			return synod.SeqNo(n.Status.SharedUpTo(model.ServiceKey(m.Service)))
-		},
-	}, nil
-}
-
-func (r *Runner) deletedNetworks(ctx context.Context) ([]model.Deleted, error) {
-	if r.o.Deleted == nil {
-		return nil, nil
-	}
-	return r.o.Deleted(ctx)
-}
-
-// unsearched names what the server knows to have had the network's data, and does not search.
-func (r *Runner) unsearched(ctx context.Context, n model.Network, stores []searched) (notes []string, err error) {
-	elsewhere, err := r.hasUsedOtherStores(ctx, n, stores)
-	if err != nil {
-		return nil, err
-	}
-	if elsewhere {
-		notes = append(notes, "its backups in stores that neither the network nor the server's configuration names")
-	}
-	if len(n.Status.Inherited) > 0 {
-		notes = append(notes, "the network from which it was restored, with its disks and backups")
-	}
-	networks, err := r.o.Store.Networks(ctx, model.Filter{})
-	if err != nil {
-		return nil, err
-	}
-	own := n.Status.OwnServices()
-	// Its name may be no business of this network's users.
-	isCopy := func(other model.Network) bool {
-		return slices.ContainsFunc(other.Status.Inherited, func(key string) bool { return slices.Contains(own, key) })
-	}
-	if slices.ContainsFunc(networks, isCopy) {
-		notes = append(notes, "other networks that were restored from its backups")
-	}
-	deleted, err := r.deletedNetworks(ctx)
-	if slices.ContainsFunc(deleted, func(d model.Deleted) bool { return isCopy(d.Network) }) {
-		notes = append(notes, "the backups of deleted networks that were restored from its backups")
-	}
-	return notes, err
-}
-
-func (r *Runner) hasUsedOtherStores(ctx context.Context, n model.Network, stores []searched) (bool, error) {
-	records, err := filepath.Glob(filepath.Join(r.baseDir(n.ID), madePrefix+"*.json"))
-	if err != nil {
-		return false, err
-	}
-	for _, st := range stores {
-		records = slices.DeleteFunc(records, func(file string) bool { return file == r.madePath(n.ID, st) })
-	}
-	recent, err := r.recentlyMade(ctx, n) // a pod has no other record
-	isElsewhere := func(b model.BackupRecord) bool {
-		return !slices.ContainsFunc(stores, func(st searched) bool { return sameStore(st.address, b.Target) })
-	}
-	return len(records) > 0 || slices.ContainsFunc(recent, isElsewhere), err
 }
 
 // ReportErasure updates the condition HistoryErased of n. hasOldDisks says that disks are kept which no node prunes. Like
@@ -312,13 +213,18 @@ func historyErased(what erasure.Subject, voted model.Retention, s search, hasOld
 		all = nodes
 	}
 	sentences := []string{what.Before(all.SeqNo, all.Time) + " are on no node and in none of this network's backups on this server."}
+	if len(s.elsewhere) > 0 {
+		sentences = append(sentences, "They may still be in "+strings.Join(s.elsewhere, ", and in ")+".")
+	}
 	if s.found.Holder != "" {
 		sentences = append(sentences, "Later ones may still be in "+s.found.Holder+".")
 	}
-	if len(s.notes) > 0 {
-		sentences = append(sentences, "Not checked: "+strings.Join(s.notes, "; ")+".")
+	if s.isFromAbroad {
+		sentences = append(sentences, "This server has no record of the network from which it was restored.")
 	}
 	switch {
+	case uint64(all.SeqNo) >= voted.Needed() && len(s.elsewhere) > 0:
+		return says("Unknown", "Elsewhere", sentences...)
 	case uint64(all.SeqNo) >= voted.Needed():
 		return says("True", "Erased", sentences...)
 	case s.found.Holder != "":

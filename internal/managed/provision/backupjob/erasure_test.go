@@ -31,7 +31,7 @@ func TestHistoryErasedNeverClaimsMoreThanIsKnown(t *testing.T) {
 	lagging.found = backup.Remains{Erased: backup.Erased{SeqNo: 20, Time: 60}, Holder: "the backup b"}
 	old.found = backup.Remains{Holder: "the backup b"}
 	failed.failure = "no route"
-	partly.notes = []string{"another store"}
+	partly.elsewhere = []string{"another store"}
 	for name, tt := range map[string]struct {
 		voted    model.Retention
 		found    search
@@ -47,7 +47,7 @@ func TestHistoryErasedNeverClaimsMoreThanIsKnown(t *testing.T) {
 		"old disks":         {cut, clean, true, "False OnKeptDisks", false, "disks"},
 		"a store fails":     {cut, failed, false, "Unknown CheckFailed", false, "no route"},
 		"no search yet":     {cut, search{}, false, "Unknown NotChecked", false, "not checked"},
-		"another store":     {cut, partly, false, "True Erased", true, "Not checked: another store"},
+		"another store":     {cut, partly, false, "Unknown Elsewhere", true, "They may still be in another store"},
 		"a silent node":     {model.Retention{Horizon: 50, Silent: true, Obstacles: "Node 2."}, clean, false, "Unknown NotChecked", false, "Node 2."},
 		"a node has a copy": {model.Retention{Horizon: 50, Obstacles: "Node 2."}, clean, false, "False OnNodes", false, "Node 2."},
 		"only a vote":       {model.Retention{PeriodSeconds: 60}, search{}, false, "False NothingDue", false, "Nothing is erased"},
@@ -214,7 +214,7 @@ func TestBackupOfADiscardedHistoryIsNotErased(t *testing.T) {
 	g.n.Status.Retention = &model.Retention{UpTo: 60, Horizon: 60, Erased: 60, Origin: 500}
 	for kept, want := range map[uint64]string{30: "InBackup", 60: "Erased"} {
 		g.n.Status.PreviousIdentities = []model.Identity{{Certificate: earlier, KeptUpTo: kept}}
-		if got := g.erasedNow(); got != want || g.n.Status.BlocksErasure(g.listed(name)) != (want == "InBackup") {
+		if got := g.erasedNow(); got != want || g.n.Status.BlocksErasure(g.listed(name), nil) != (want == "InBackup") {
 			t.Errorf("after a restore up to entry %d: got %s, want %s", kept, got, want)
 		}
 	}
@@ -267,17 +267,61 @@ func TestLaterBackupOfADeletedNetworkBlocksTheErasureOfItsSuccessor(t *testing.T
 	if c := g.n.Condition(model.ConditionHistoryErased); got != "InBackup" || !strings.Contains(c.Message, later.Name) {
 		t.Errorf("got %+v, want it to name %s", c, later.Name)
 	}
+	if !g.n.Status.BlocksErasure(g.listed(later.Name), []model.Deleted{deleted}) {
+		t.Error("the list does not mark the backup that the status names")
+	}
 }
 
-func TestErasureStillMentionsACopyAfterItsDeletion(t *testing.T) {
+func TestDeletedCopyHoldsUpAnErasureWhileItHasABackup(t *testing.T) {
 	t.Parallel()
 	g := newRig(t, model.BackupPolicy{})
-	var deleted model.Deleted
-	deleted.Status = model.Status{ServiceCertificate: g.newService(), Inherited: g.n.Status.OwnServices()}
+	source := model.Identity{Certificate: g.newService(), From: g.now}
+	g.n.ID.Name = "copy"
+	g.n.Status.Inherited = []string{model.ServiceKey(source.Certificate)}
+	final, deleted := g.backUp(), model.Deleted{Network: g.n}
 	g.r.o.Deleted = func(context.Context) ([]model.Deleted, error) { return []model.Deleted{deleted}, nil }
+	g.n.ID = testID
+	g.n.Status = model.Status{ServiceCertificate: source.Certificate, Retention: &model.Retention{Horizon: 5, Erased: 5}}
+	got := g.erasedNow()
+	if c := g.n.Condition(model.ConditionHistoryErased); got != "Elsewhere" || c.Status != "Unknown" || strings.Contains(c.Message, "copy") {
+		t.Errorf("got %+v, want a doubt that does not name the copy", c)
+	}
+	g.must(backup.Delete(t.Context(), g.st, final.Name))
+	if got := g.erasedNow(); got != "Erased" {
+		t.Errorf("got %s, although the copy has left nothing", got)
+	}
+}
+
+func TestCopyHoldsUpAnErasureUnlessItHasErasedTheSameHistory(t *testing.T) {
+	t.Parallel()
+	g := newRig(t, model.BackupPolicy{})
+	for _, tt := range []struct {
+		forked, erased uint64
+		want           bool
+	}{{60, 0, true}, {30, 50, true}, {60, 50, false}} {
+		other := model.Network{ID: testID, Status: model.Status{
+			ServiceCertificate: g.newService(), Retention: &model.Retention{Erased: tt.erased},
+			PreviousIdentities: []model.Identity{{Certificate: g.n.Status.ServiceCertificate, KeptUpTo: tt.forked}},
+		}}
+		got := testkit.Must(g.r.elsewhere(t.Context(), family{n: g.n, existing: []model.Network{other}}, nil, 50))
+		if (len(got) > 0) != tt.want {
+			t.Errorf("%+v: got %q", tt, got)
+		}
+	}
+}
+
+func TestBackupInAnUnnamedStoreCountsUnlessItWasErased(t *testing.T) {
+	t.Parallel()
+	g := newRig(t, model.BackupPolicy{})
+	other := backupstore.Dir(t.TempDir())
 	g.n.Status.Retention = &model.Retention{Horizon: 5, Erased: 5}
-	g.erasedNow()
-	if c := g.n.Condition(model.ConditionHistoryErased); !strings.Contains(c.Message, "Not checked: the backups of deleted networks") {
-		t.Errorf("got %+v, although the copy has left a final backup", c)
+	for _, tt := range []struct {
+		erased uint64
+		want   string
+	}{{5, "Erased"}, {4, "Elsewhere"}} {
+		g.must(g.r.saveMade(t.Context(), g.n.ID, other, model.BackupRecord{Erased: tt.erased}))
+		if got := g.erasedNow(); got != tt.want {
+			t.Errorf("%+v: got %s", tt, got)
+		}
 	}
 }

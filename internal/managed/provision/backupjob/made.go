@@ -33,8 +33,15 @@ const madePrefix = "made-"
 
 // madeFile has a network's backups in one store, oldest first.
 type madeFile struct {
-	Version int                  `json:"version"`
-	Backups []model.BackupRecord `json:"backups"`
+	Version int          `json:"version"`
+	Backups []madeRecord `json:"backups"`
+}
+
+// madeRecord also stores the two fields that an erasure needs, in case nobody can read the manifest then.
+type madeRecord struct {
+	model.BackupRecord
+	Service string `json:"service,omitempty"`
+	Erased  uint64 `json:"erased,omitempty"`
 }
 
 func (r *Runner) madePath(id model.NetworkID, st backupstore.Store) string {
@@ -43,10 +50,19 @@ func (r *Runner) madePath(id model.NetworkID, st backupstore.Store) string {
 
 // loadMade only logs a damaged file, which must not prevent a restore. A verdict then says that there is no record.
 func (r *Runner) loadMade(ctx context.Context, id model.NetworkID, st backupstore.Store) []model.BackupRecord {
-	var f madeFile
-	text, err := os.ReadFile(r.madePath(id, st))
-	if errors.Is(err, fs.ErrNotExist) {
+	made, err := readMade(r.madePath(id, st))
+	if err != nil {
+		r.o.Log.WarnContext(ctx, "cannot read the record of where backups have ended", "network", id.Name, "err", err.Error())
 		return nil
+	}
+	return made
+}
+
+func readMade(file string) ([]model.BackupRecord, error) {
+	var f madeFile
+	text, err := os.ReadFile(filepath.Clean(file))
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, nil
 	}
 	if err == nil {
 		err = json.Unmarshal(text, &f)
@@ -54,19 +70,26 @@ func (r *Runner) loadMade(ctx context.Context, id model.NetworkID, st backupstor
 	if err == nil && f.Version != madeVersion {
 		err = fmt.Errorf("version %d, want %d", f.Version, madeVersion)
 	}
-	if err != nil {
-		r.o.Log.WarnContext(ctx, "cannot read the record of where backups have ended", "network", id.Name, "err", err.Error())
-		return nil
+	made := make([]model.BackupRecord, len(f.Backups))
+	for i, b := range f.Backups {
+		made[i] = b.BackupRecord
+		made[i].Service, made[i].Erased = b.Service, b.Erased
 	}
-	return f.Backups
+	return made, err
 }
 
 // saveMade adds a backup that the server has just made and verified.
 func (r *Runner) saveMade(ctx context.Context, id model.NetworkID, st backupstore.Store, b model.BackupRecord) error {
 	made := r.loadMade(ctx, id, st)
 	made = made[max(0, len(made)-madeMax+1):]
-	made = append(made, model.BackupRecord{Share: b.Share, At: b.At, View: b.View, Seqno: b.Seqno, VerifiedAt: b.VerifiedAt}) // its target may have a token
-	text, err := json.Marshal(madeFile{Version: madeVersion, Backups: made})
+	made = append(made, model.BackupRecord{ // its target may have a token
+		Share: b.Share, At: b.At, View: b.View, Seqno: b.Seqno, VerifiedAt: b.VerifiedAt, Service: b.Service, Erased: b.Erased,
+	})
+	f := madeFile{Version: madeVersion}
+	for _, b := range made {
+		f.Backups = append(f.Backups, madeRecord{b, b.Service, b.Erased})
+	}
+	text, err := json.Marshal(f)
 	if err != nil {
 		return err
 	}

@@ -1,0 +1,179 @@
+package backupjob
+
+import (
+	"context"
+	"errors"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"synod"
+	"synod/internal/managed/backup"
+	"synod/internal/managed/backup/backupstore"
+	"synod/internal/managed/model"
+)
+
+// Restores spread a network's data: to its copies, and from the network that it was restored from. The search of an
+// erasure takes the backups of a deleted predecessor for the network's own, because nobody else would erase them. All
+// other relatives have other owners. So the server only looks at them, and tells no name.
+
+// family is a network, with the other networks of which the server has a record.
+type family struct {
+	n        model.Network
+	existing []model.Network
+	deleted  []model.Deleted
+}
+
+func (r *Runner) familyOf(ctx context.Context, n model.Network) (f family, err error) {
+	f.n = n
+	f.existing, err = r.o.Store.Networks(ctx, model.Filter{})
+	f.existing = slices.DeleteFunc(slices.Clone(f.existing), func(other model.Network) bool { return other.ID.Key() == n.ID.Key() })
+	if err == nil && r.o.Deleted != nil {
+		f.deleted, err = r.o.Deleted(ctx)
+	}
+	return f, err
+}
+
+func (f family) hasExistingSource() bool {
+	return slices.ContainsFunc(f.existing, func(other model.Network) bool { return f.n.Status.Continues(other.Status) })
+}
+
+// isFromAbroad reports whether the network was restored from one of which the server has no record.
+func (f family) isFromAbroad() bool {
+	hasDeletedSource := slices.ContainsFunc(f.deleted, func(d model.Deleted) bool { return f.n.Status.Continues(d.Status) })
+	return len(f.n.Status.Inherited) > 0 && !hasDeletedSource && !f.hasExistingSource()
+}
+
+// owner tells the search which backups count as the network's own.
+func (f family) owner() backup.Owner {
+	n := f.n
+	names := []string{n.ID.Name}
+	if n.Desired.RestoreFrom != nil && !f.hasExistingSource() {
+		names = append(names, model.ParseBackupName(n.Desired.RestoreFrom.Share).Network)
+	}
+	for _, d := range f.deleted {
+		if n.Status.Continues(d.Status) {
+			names = append(names, d.ID.Name)
+		}
+	}
+	return backup.Owner{
+		Network: n.ID.ResourceID(),
+		Named: func(name string) bool {
+			network := model.ParseBackupName(name).Network
+			return network != "" && slices.ContainsFunc(names, func(own string) bool { return strings.EqualFold(own, network) })
+		},
+		Shared: func(service string) (synod.SeqNo, bool) {
+			upTo, counts := n.Status.SharedWith(model.ServiceKey(service), f.deleted)
+			return synod.SeqNo(upTo), counts
+		},
+	}
+}
+
+// elsewhere names the places outside the searched stores that may have the network's data from up to an entry.
+func (r *Runner) elsewhere(ctx context.Context, f family, stores []searched, upTo uint64) (places []string, err error) {
+	if upTo == 0 {
+		return nil, nil
+	}
+	inOtherStore, err := r.otherStoresMayHave(ctx, f, stores, upTo)
+	if inOtherStore {
+		places = append(places, "backups in a store that neither the network nor the server's configuration names")
+	}
+	if slices.ContainsFunc(f.existing, func(other model.Network) bool { return r.relativeMayHave(ctx, f.n, other, true, upTo) }) {
+		places = append(places, "another network that a restore has given the same history")
+	}
+	if slices.ContainsFunc(f.deleted, func(d model.Deleted) bool { return r.relativeMayHave(ctx, f.n, d.Network, false, upTo) }) {
+		places = append(places, "the backups of a deleted network with the same history")
+	}
+	return places, err
+}
+
+// otherStoresMayHave goes by the server's records of the backups that it has made, or has restored the network from.
+func (r *Runner) otherStoresMayHave(ctx context.Context, f family, stores []searched, upTo uint64) (bool, error) {
+	isSearched := func(address string) bool {
+		return slices.ContainsFunc(stores, func(st searched) bool { return sameStore(st.address, address) })
+	}
+	made, err := r.recentlyMade(ctx, f.n) // a pod has no other record
+	if err != nil {
+		return false, err
+	}
+	made = slices.DeleteFunc(made, func(b model.BackupRecord) bool { return isSearched(b.Target) })
+	files, err := filepath.Glob(filepath.Join(r.baseDir(f.n.ID), madePrefix+"*.json"))
+	if err != nil {
+		return false, err
+	}
+	var inFiles []model.BackupRecord
+	for _, file := range files {
+		if slices.ContainsFunc(stores, func(st searched) bool { return file == r.madePath(f.n.ID, st) }) {
+			continue
+		}
+		recorded, err := readMade(file)
+		if err != nil {
+			return false, err
+		}
+		for _, b := range recorded { // an operation's record lacks how far the backup is erased
+			made = slices.DeleteFunc(made, func(other model.BackupRecord) bool { return other.Share == b.Share })
+		}
+		inFiles = append(inFiles, recorded...)
+	}
+	if from := f.n.Desired.RestoreFrom; from != nil && from.Share != "" && !isSearched(from.Target) {
+		b, err := r.Find(ctx, from.Target, from.Share)
+		if !errors.Is(err, model.ErrNotFound) {
+			made = append(made, b) // after another error, b is zero, and so counts
+		}
+	}
+	return slices.ContainsFunc(slices.Concat(made, inFiles), func(b model.BackupRecord) bool {
+		shared, counts := f.n.Status.SharedWith(b.Service, f.deleted)
+		return counts && min(b.Erased, shared) < upTo
+	}), nil
+}
+
+// relativeMayHave reports whether another network's nodes or backups may have n's data from up to an entry. Backups that
+// cannot be read may.
+func (r *Runner) relativeMayHave(ctx context.Context, n, other model.Network, hasNodes bool, upTo uint64) bool {
+	var shared uint64 // the last entry that both ledgers have
+	for _, key := range keysOf(other) {
+		if n.Status.HasHad(key) {
+			shared = max(shared, min(n.Status.SharedUpTo(key), other.Status.SharedUpTo(key)))
+		}
+	}
+	if shared == 0 {
+		return false
+	}
+	if hasNodes && min(shared, other.Status.Retention.OrZero().Erased) < upTo {
+		return true
+	}
+	backups, err := r.backupsOf(ctx, other)
+	return err != nil || slices.ContainsFunc(backups, func(m *backup.Manifest) bool {
+		key := model.ServiceKey(m.Service)
+		same := min(shared, other.Status.SharedUpTo(key))
+		if n.Status.HasHad(key) {
+			same = n.Status.SharedUpTo(key)
+		}
+		return min(same, uint64(m.Erased.SeqNo)) < upTo
+	})
+}
+
+// backupsOf returns the backups that a network has made in its own store and in the named ones.
+func (r *Runner) backupsOf(ctx context.Context, n model.Network) (all []*backup.Manifest, err error) {
+	stores, err := r.searchedStores(n)
+	if err != nil {
+		return nil, err
+	}
+	for _, st := range stores {
+		names, err := namesOf(ctx, st, n.ID)
+		if err != nil {
+			return nil, err
+		}
+		for _, name := range names {
+			m, err := backup.Read(ctx, st, name)
+			switch {
+			case errors.Is(err, backupstore.ErrNotFound):
+			case err != nil:
+				return nil, err
+			case slices.Contains(n.Status.OwnServices(), model.ServiceKey(m.Service)):
+				all = append(all, m)
+			}
+		}
+	}
+	return all, nil
+}
