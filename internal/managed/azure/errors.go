@@ -39,7 +39,6 @@ const (
 	CodeMissingRegistration   = "MissingSubscriptionRegistration"
 	CodeNotFound              = "ResourceNotFound"
 	CodeNoSuchPath            = "NotFound"
-	CodeOnlyCopy              = "NodeHasOnlyCopy"
 	CodeOperationNotFound     = "OperationNotFound"
 	CodeOtherSite             = "RequestFromOtherSite"
 	CodeQuorumLost            = "QuorumLost"

@@ -146,7 +146,7 @@ func (s *Server) replaceNode(c *call, n model.Network) error {
 			continue
 		}
 		if !in.Force && n.HasOnlyCopy(node) {
-			return errorf(http.StatusConflict, CodeOnlyCopy, "force",
+			return errorf(http.StatusConflict, model.CodeOnlyCopy, "force",
 				"Node %d has the only copy of some ledger entries, and the other nodes have failed to fetch them. Mend the cause in their logs first. "+
 					"To retire the node anyway, set force (synod network nodes replace --force). Its files are kept.", ordinal)
 		}

@@ -28,6 +28,7 @@ const (
 	CodeCanceled                   = "OperationCanceled"
 	CodeConstitutionDeniesOperator = "ConstitutionDeniesOperator"
 	CodeConstitutionInvalid        = "ConstitutionInvalid"
+	CodeOnlyCopy                   = "NodeHasOnlyCopy"
 	CodeFinalBackupFailed          = "FinalBackupFailed"
 	CodeFirstNodeFailed            = "FirstNodeFailed"
 	CodeNativeApplication          = "NativeApplication"

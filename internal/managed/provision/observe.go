@@ -56,6 +56,7 @@ func (w *worker) observe(ctx context.Context) error {
 		s, ok := w.m.backups.Staged(w.id)
 		o.Staged = ok && s.Operation == w.op.ID
 	}
+	o.Changing = w.op != nil && (w.op.Kind == model.KindUpdate || w.op.Kind == model.KindUpgrade)
 	o.Upgrading = w.op != nil && w.op.Kind == model.KindUpgrade && !w.keepPolicy
 	_, enclosed := w.m.o.Driver.(driver.Enclosed)
 	o.Local = !enclosed && !w.m.backups.RemoteDisks()

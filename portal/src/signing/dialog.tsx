@@ -20,6 +20,7 @@ import { useRefused } from '../network/rights'
 import { SignContent, SignDetails } from './content'
 import { Elsewhere } from './elsewhere'
 import { useLasting } from './lasting'
+import { useOnlyCopy } from './only_copy'
 import { SignerChoice, useSigner } from './signer'
 import { acceptOwn, keepAnchor, prepare, sendSigned, signHere, type Prepared, type ToSign } from './message'
 import { useReason } from './reason'
@@ -102,7 +103,9 @@ function Signing({
     async () => what && prepare(network, memberId, curve, what),
     [network, memberId, curve, what?.kind, what?.path, what?.proposalId, what?.text, tries],
   )
-  const ready = complete && !disabled ? prepared.value : undefined
+  const mayFavour = what?.kind === 'ballot' && readBallot(what.text)?.vote !== 'against'
+  const onlyCopy = useOnlyCopy(network, what?.kind === 'proposal' ? what.text : mayFavour ? subject : undefined)
+  const ready = complete && !disabled && !onlyCopy.refused ? prepared.value : undefined
   const signature = made && made.of === ready ? made.signature : undefined
   const about = useSubject(network, prepared.last?.message, subject)
   const accepting = useAccepting(network, prepared.last?.message, subject, key)
@@ -212,6 +215,7 @@ function Signing({
       {confirm}
       <ProposalMargins network={network} text={what?.kind === 'proposal' && !pending ? what.text : undefined} />
       {lasting.warning}
+      {onlyCopy.choice}
       {(canAccept || what?.kind === 'ballot') && <p className="muted">A vote cannot be changed. {accepting.note}</p>}
       {fields}
       {prepared.last && <SignDetails prepared={prepared.last}>{by.keys.length === 1 && choice}</SignDetails>}

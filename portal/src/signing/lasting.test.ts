@@ -4,7 +4,7 @@ import { renderToStaticMarkup } from 'react-dom/server'
 import { expect, test, vi } from 'vitest'
 import { propose } from '../intents'
 import { SignDialog } from './dialog'
-import { toSign } from './message'
+import { toSign, type ToSign } from './message'
 
 const { previewDraft } = vi.hoisted(() => ({ previewDraft: vi.fn() }))
 vi.mock('../api/governance', () => ({ previewDraft }))
@@ -45,4 +45,27 @@ test('a failed preview is shown, and does not block the vote', async () => {
   const [, after] = await dialogs('set_constitution')
   expect(after).toContain('No node responds.')
   expect(after).not.toMatch(WAITS)
+})
+
+test('a proposal or a vote that removes the only copy of some history needs a choice', () => {
+  const client = new QueryClient()
+  const subject = JSON.stringify({ actions: [{ name: 'remove_node', args: { node_id: 'a' } }] })
+  const draw = (health: string, otherFrom: number, kind: string, text: string) => {
+    const nodes = [
+      { ordinal: 0, nodeId: 'a', health, ledgerFrom: 1 },
+      { ordinal: 1, nodeId: 'b', health: 'Ok', ledgerFrom: otherFrom },
+    ]
+    client.setQueryData(['network', 'bank'], { status: { nodes } })
+    const make = () => ({ kind, text, path: '' }) as ToSign
+    const props = { network: 'bank', title: '', open: true, make, subject, onClose() {}, onDone() {} }
+    return renderToStaticMarkup(createElement(QueryClientProvider, { client }, createElement(SignDialog, props)))
+  }
+  const ballot = (vote: boolean) => JSON.stringify({ ballot: `export function vote() { return ${vote} }` })
+  const ASKS = 'Remove it all the same'
+  expect(draw('Ok', 50, 'proposal', subject)).toContain(ASKS)
+  expect(draw('Ok', 50, 'proposal', subject)).toMatch(WAITS)
+  expect(draw('Ok', 1, 'proposal', subject)).not.toMatch(WAITS)
+  expect(draw('Unknown', 50, 'proposal', subject)).not.toMatch(WAITS)
+  expect(draw('Ok', 50, 'ballot', ballot(true))).toMatch(/disabled[^>]*>Sign and send/)
+  expect(draw('Ok', 50, 'ballot', ballot(false))).not.toMatch(/disabled[^>]*>Sign and send/)
 })

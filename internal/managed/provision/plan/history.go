@@ -162,10 +162,50 @@ func (p *planner) onlyHistory(n NodeView) bool {
 		return true // it reports what it brings once it has fetched the entries between those files and its snapshot
 	}
 	lacking, fetching := p.lacking(n)
-	return n.LedgerFrom != 0 && fetching && !slices.ContainsFunc(p.o.Nodes, func(v NodeView) bool {
+	return n.LedgerFrom != 0 && fetching && !p.hasHeir(n, lacking)
+}
+
+// hasHeir reports whether another healthy voting node is not among those that lack entries of n.
+func (p *planner) hasHeir(n NodeView, lacking []NodeView) bool {
+	return slices.ContainsFunc(p.o.Nodes, func(v NodeView) bool {
 		return v.NodeID != n.NodeID && v.Alive && !v.Silent && !v.Stalled && slices.Contains(p.o.Service.Voters, v.NodeID) &&
 			!slices.ContainsFunc(lacking, func(l NodeView) bool { return l.NodeID == v.NodeID })
 	})
+}
+
+// hasOnlyCopy reports whether a sound node has ledger entries that all other healthy voting nodes are known to lack. A spare
+// does not count, because the disk from which it has its files stays.
+func (p *planner) hasOnlyCopy(n NodeView) bool {
+	lacking, _ := p.lacking(n)
+	isSound := n.Alive && !n.Silent && !n.Stalled && !n.Refused && !n.Spare
+	isKnown := n.LedgerFrom != 0 && slices.ContainsFunc(lacking, func(v NodeView) bool { return v.LedgerFrom != 0 })
+	return isSound && isKnown && !p.hasHeir(n, lacking)
+}
+
+// retireSurplus plans to retire one of too many healthy nodes. If that has the only copy of some entries, and nobody is
+// fetching them, it stays, and the result is false: the network must go on healing meanwhile.
+func (p *planner) retireSurplus(healthy []NodeView) bool {
+	n := p.nodeToRetire(healthy)
+	if p.hasOnlyCopy(n) && !p.onlyHistory(n) {
+		p.staying = &n
+		return false
+	}
+	p.retire(n, "TooMany")
+	return true
+}
+
+// planStaying says why a surplus node stays. It fails the operation that would have retired the node.
+func (p *planner) planStaying() {
+	if p.staying == nil {
+		return
+	}
+	s := Step{Kind: StepWait, Ordinal: p.staying.Ordinal, Reason: ReasonHistory, Background: true, Message: fmt.Sprintf(
+		"node %d has the only copy of some transactions, and the other nodes have failed to fetch them, so it stays. Mend the cause in their logs, "+
+			"or retire the node anyway (synod network nodes replace --force). Then repeat the change", p.staying.Ordinal)}
+	if p.o.Changing {
+		s.Kind, s.Reason, s.Background = StepFail, model.CodeOnlyCopy, false
+	}
+	p.add(s)
 }
 
 func nodeNames(nodes []NodeView) string {

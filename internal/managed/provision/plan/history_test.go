@@ -22,31 +22,31 @@ func TestDiskStaysUntilOthersHaveItsEntries(t *testing.T) {
 		nodes                []string
 		onMachine, elsewhere []string
 	}{
-		"the others have everything":      {nodes: []string{"0 rR", "1 Pvt", "2 vt", "3 vt"}, onMachine: []string{forget}, elsewhere: []string{forget}},
-		"they are fetching":               {nodes: []string{"0 rR", "1 Pvthf", "2 vt", "3 vt"}, onMachine: []string{wait}, elsewhere: []string{wait}},
-		"another node is missing too":     {nodes: []string{"0 rRd", "1 Pvthf", "2 vt"}, onMachine: []string{wait, healthy}, elsewhere: []string{wait, healthy}},
-		"they cannot fetch":               {nodes: []string{"0 rRd", "1 Pvth", "2 vth", "3 vth"}, onMachine: []string{save}, elsewhere: []string{wait, spare}},
-		"a spare has not started yet":     {nodes: []string{"0 rRd", "1 Pvth", "2 vth", "3 vth", "4 Swu"}, onMachine: []string{save}, elsewhere: []string{wait}},
-		"nobody waits for a spare":        {nodes: []string{"0 rRd", "1 Pvth", "2 vth", "4 Swu"}, onMachine: []string{save, healthy}, elsewhere: []string{wait, healthy}},
-		"nobody could use its files":      {nodes: []string{"0 rRdL", "1 Pvth", "2 vth", "3 vth"}, onMachine: []string{save}, elsewhere: []string{wait}},
-		"a spare has just joined":         {nodes: []string{"0 rRd", "1 Pvth", "2 vth", "3 vth", "4 vtSu"}, onMachine: []string{save, "Wait History"}, elsewhere: []string{wait, "Wait History"}},
-		"a spare fetches up to its files": {nodes: []string{"0 rRd", "1 Pvth", "2 vth", "3 vth", "4 vtShf"}, onMachine: []string{wait, "Wait History"}, elsewhere: []string{wait, "Wait History"}},
-		"they fetch from a spare":         {nodes: []string{"0 rRd", "1 Pvthf", "2 vthf", "3 vthf", "4 vtS"}, onMachine: []string{wait, "Wait History"}, elsewhere: []string{wait, "Wait History"}},
-		"a spare leaves first":            {nodes: []string{"0 vtS", "1 Pvt", "2 vt", "3 vt"}, onMachine: []string{"RetireNode 0 TooMany"}, elsewhere: []string{"RetireNode 0 TooMany"}},
-		"a spare is not needed":           {nodes: []string{"0 wSu", "1 Pvt", "2 vt", "3 vt"}, onMachine: []string{"DiscardNode 0 NotNeeded"}, elsewhere: []string{"DiscardNode 0 NotNeeded"}},
-		"its source is gone":              {nodes: []string{"0 wSu", "1 Pvth", "2 vth", "3 vth"}, onMachine: []string{"DiscardNode 0 NotNeeded"}, elsewhere: []string{"DiscardNode 0 NotNeeded"}},
-		"it had no more than they":        {nodes: []string{"0 rRdh", "1 Pvth", "2 vth", "3 vth"}, onMachine: []string{forget}, elsewhere: []string{forget}},
-		"a new voter has not responded":   {nodes: []string{"0 rR", "1 Pvtuf", "2 vt", "3 vt"}, onMachine: []string{wait}, elsewhere: []string{wait}},
-		"nobody knows what it had":        {nodes: []string{"0 rRdu", "1 Pvthf", "2 vt", "3 vt"}, onMachine: []string{save}, elsewhere: []string{wait}},
-		"all are of an earlier release":   {nodes: []string{"0 rRdu", "1 Pvtu", "2 vtu", "3 vtu"}, onMachine: []string{save}, elsewhere: []string{forget}},
-		"it is of an earlier release":     {nodes: []string{"0 rRdu", "1 Pvt", "2 vt", "3 vt"}, onMachine: []string{forget}, elsewhere: []string{forget}},
-		"the dead do not have to fetch":   {nodes: []string{"0 rR", "1 Pvt", "2 vt", "3 vthd", "4 vt"}, onMachine: []string{forget, "RetireNode 3 Ended"}, elsewhere: []string{forget, "RetireNode 3 Ended"}},
-		"it is from before a recovery":    {nodes: []string{"0 d", "1 Pvth", "2 vth", "3 vth"}, onMachine: []string{"DiscardNode 0 Ended, saved"}, elsewhere: []string{wait, spare}},
-		"it runs, and its row is gone":    {nodes: []string{"0 o", "1 Pvthf", "2 vthf", "3 vthf"}, onMachine: []string{wait}, elsewhere: []string{wait}},
-		"it never was part of it":         {nodes: []string{"0 du", "1 Pvthf", "2 vt", "3 vt"}, onMachine: []string{"DiscardNode 0 Ended, saved"}, elsewhere: []string{"DiscardNode 0 Ended"}},
-		"the last with all stays for now": {nodes: []string{"0 vt", "1 Pvthf", "2 vthf", "3 vthf"}, onMachine: []string{"Wait History"}, elsewhere: []string{"Wait History"}},
-		"the last goes if none can fetch": {nodes: []string{"0 vt", "1 Pvth", "2 vth", "3 vth"}, onMachine: []string{"RetireNode 0 TooMany"}, elsewhere: []string{"RetireNode 0 TooMany"}},
-		"the last but one can go":         {nodes: []string{"0 vt", "1 Pvthf", "2 vt", "3 vthf"}, onMachine: []string{"RetireNode 0 TooMany"}, elsewhere: []string{"RetireNode 0 TooMany"}},
+		"the others have everything":       {nodes: []string{"0 rR", "1 Pvt", "2 vt", "3 vt"}, onMachine: []string{forget}, elsewhere: []string{forget}},
+		"they are fetching":                {nodes: []string{"0 rR", "1 Pvthf", "2 vt", "3 vt"}, onMachine: []string{wait}, elsewhere: []string{wait}},
+		"another node is missing too":      {nodes: []string{"0 rRd", "1 Pvthf", "2 vt"}, onMachine: []string{wait, healthy}, elsewhere: []string{wait, healthy}},
+		"they cannot fetch":                {nodes: []string{"0 rRd", "1 Pvth", "2 vth", "3 vth"}, onMachine: []string{save}, elsewhere: []string{wait, spare}},
+		"a spare has not started yet":      {nodes: []string{"0 rRd", "1 Pvth", "2 vth", "3 vth", "4 Swu"}, onMachine: []string{save}, elsewhere: []string{wait}},
+		"nobody waits for a spare":         {nodes: []string{"0 rRd", "1 Pvth", "2 vth", "4 Swu"}, onMachine: []string{save, healthy}, elsewhere: []string{wait, healthy}},
+		"nobody could use its files":       {nodes: []string{"0 rRdL", "1 Pvth", "2 vth", "3 vth"}, onMachine: []string{save}, elsewhere: []string{wait}},
+		"a spare has just joined":          {nodes: []string{"0 rRd", "1 Pvth", "2 vth", "3 vth", "4 vtSu"}, onMachine: []string{save, "Wait History"}, elsewhere: []string{wait, "Wait History"}},
+		"a spare fetches up to its files":  {nodes: []string{"0 rRd", "1 Pvth", "2 vth", "3 vth", "4 vtShf"}, onMachine: []string{wait, "Wait History"}, elsewhere: []string{wait, "Wait History"}},
+		"they fetch from a spare":          {nodes: []string{"0 rRd", "1 Pvthf", "2 vthf", "3 vthf", "4 vtS"}, onMachine: []string{wait, "Wait History"}, elsewhere: []string{wait, "Wait History"}},
+		"a spare leaves first":             {nodes: []string{"0 vtS", "1 Pvt", "2 vt", "3 vt"}, onMachine: []string{"RetireNode 0 TooMany"}, elsewhere: []string{"RetireNode 0 TooMany"}},
+		"a spare is not needed":            {nodes: []string{"0 wSu", "1 Pvt", "2 vt", "3 vt"}, onMachine: []string{"DiscardNode 0 NotNeeded"}, elsewhere: []string{"DiscardNode 0 NotNeeded"}},
+		"its source is gone":               {nodes: []string{"0 wSu", "1 Pvth", "2 vth", "3 vth"}, onMachine: []string{"DiscardNode 0 NotNeeded"}, elsewhere: []string{"DiscardNode 0 NotNeeded"}},
+		"it had no more than they":         {nodes: []string{"0 rRdh", "1 Pvth", "2 vth", "3 vth"}, onMachine: []string{forget}, elsewhere: []string{forget}},
+		"a new voter has not responded":    {nodes: []string{"0 rR", "1 Pvtuf", "2 vt", "3 vt"}, onMachine: []string{wait}, elsewhere: []string{wait}},
+		"nobody knows what it had":         {nodes: []string{"0 rRdu", "1 Pvthf", "2 vt", "3 vt"}, onMachine: []string{save}, elsewhere: []string{wait}},
+		"all are of an earlier release":    {nodes: []string{"0 rRdu", "1 Pvtu", "2 vtu", "3 vtu"}, onMachine: []string{save}, elsewhere: []string{forget}},
+		"it is of an earlier release":      {nodes: []string{"0 rRdu", "1 Pvt", "2 vt", "3 vt"}, onMachine: []string{forget}, elsewhere: []string{forget}},
+		"the dead do not have to fetch":    {nodes: []string{"0 rR", "1 Pvt", "2 vt", "3 vthd", "4 vt"}, onMachine: []string{forget, "RetireNode 3 Ended"}, elsewhere: []string{forget, "RetireNode 3 Ended"}},
+		"it is from before a recovery":     {nodes: []string{"0 d", "1 Pvth", "2 vth", "3 vth"}, onMachine: []string{"DiscardNode 0 Ended, saved"}, elsewhere: []string{wait, spare}},
+		"it runs, and its row is gone":     {nodes: []string{"0 o", "1 Pvthf", "2 vthf", "3 vthf"}, onMachine: []string{wait}, elsewhere: []string{wait}},
+		"it never was part of it":          {nodes: []string{"0 du", "1 Pvthf", "2 vt", "3 vt"}, onMachine: []string{"DiscardNode 0 Ended, saved"}, elsewhere: []string{"DiscardNode 0 Ended"}},
+		"the last with all stays for now":  {nodes: []string{"0 vt", "1 Pvthf", "2 vthf", "3 vthf"}, onMachine: []string{"Wait History"}, elsewhere: []string{"Wait History"}},
+		"the last stays if none can fetch": {nodes: []string{"0 vt", "1 Pvth", "2 vth", "3 vth"}, onMachine: []string{wait}, elsewhere: []string{wait}},
+		"the last but one can go":          {nodes: []string{"0 vt", "1 Pvthf", "2 vt", "3 vthf"}, onMachine: []string{"RetireNode 0 TooMany"}, elsewhere: []string{"RetireNode 0 TooMany"}},
 	} {
 		for _, local := range []bool{true, false} {
 			t.Run(fmt.Sprint(name, " ", local), func(t *testing.T) {
@@ -87,6 +87,34 @@ func TestLedgerWholeNamesNodesThatLackEntries(t *testing.T) {
 		d := model.Desired{NodeCount: 3, RunningState: model.RunningActive, CertificateDays: 90}
 		if c := plan.WholeLedger(o, plan.Next(d, o)); c.Status+" "+c.Reason+" "+c.Message != want {
 			t.Errorf("%v: got %+v, want %s", nodes, c, want)
+		}
+	}
+}
+
+func TestOnlyCopyLeavesOnlyByChoice(t *testing.T) {
+	t.Parallel()
+	const fails = "Fail 0 NodeHasOnlyCopy"
+	upgrade := func(o *plan.Observed) { o.Nodes[0].Release, o.Upgrading = "old", true }
+	for name, tc := range map[string]struct {
+		nodes  []string
+		change func(*plan.Observed)
+		want   []string
+	}{
+		"an upgrade fails":             {[]string{"0 vt", "1 Pvth", "2 vth", "3 vth"}, upgrade, []string{fails}},
+		"a scale-down takes another":   {[]string{"0 vth", "1 Pvth", "2 vth", "3 vt"}, func(*plan.Observed) {}, []string{"RetireNode 2 TooMany"}},
+		"a user has chosen it":         {[]string{"0 vtm", "1 Pvth", "2 vth", "3 vth"}, upgrade, []string{"RetireNode 0 Replaced"}},
+		"a dead node leaves meanwhile": {[]string{"0 vt", "1 Pvth", "2 vth", "3 vthd"}, upgrade, []string{"RetireNode 3 Ended"}},
+		"members have banned its code": {[]string{"0 vt", "1 Pvth", "2 vth", "3 vth"}, func(o *plan.Observed) { upgrade(o); o.Nodes[0].Refused = true }, []string{"RetireNode 0 TooMany"}},
+		"the endpoint still opens": {
+			[]string{"0 vt", "1 Pvth", "2 vth", "3 vth"}, func(o *plan.Observed) { upgrade(o); o.EndpointServes = false }, []string{"Wait Endpoint"},
+		},
+	} {
+		o := provisiontest.Scene(tc.nodes...)
+		o.Local, o.Changing = true, true
+		tc.change(&o)
+		got := words(plan.Next(model.Desired{NodeCount: 3, RunningState: model.RunningActive, Zones: []string{"a"}, CertificateDays: 90}, o))
+		if !slices.Equal(got, tc.want) {
+			t.Errorf("%s: got %q, want %q", name, got, tc.want)
 		}
 	}
 }

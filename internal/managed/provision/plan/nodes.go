@@ -120,8 +120,7 @@ func (p *planner) planMembership() bool {
 		p.retire(p.nodeToRetire(c.bad), reasonToReplace(c.bad))
 		return true
 	case len(c.healthy) > need:
-		p.retire(p.nodeToRetire(c.healthy), "TooMany")
-		return true
+		return p.retireSurplus(c.healthy)
 	case IsRecovering(p.o.Service.Status):
 		return false // an upgrade may wait for members for days, so it continues once the service is open
 	}
@@ -179,7 +178,8 @@ func (p *planner) zone() string {
 
 // nodeToRetire returns the node to retire first. Dead and stalled nodes come first, then nodes that brought earlier
 // ledger files for the others, then nodes with a damaged ledger, then nodes that lack the host, then nodes that do not
-// run the wanted release, then followers before the primary, then nodes on the fullest machine or in the fullest zone, then the newest.
+// run the wanted release, then nodes without the only copy of a file, then followers before the primary, then
+// nodes on the fullest machine or in the fullest zone, then the newest.
 func (p *planner) nodeToRetire(from []NodeView) NodeView {
 	in := map[string]int{}
 	var peers []NodeView
@@ -198,6 +198,7 @@ func (p *planner) nodeToRetire(from []NodeView) NodeView {
 			cmp.Compare(flag(p.o.lacksHost(b)), flag(p.o.lacksHost(a))),
 			// Nodes of the release that is being replaced go first, the primary last among them.
 			cmp.Compare(flag(a.Release == p.o.Target), flag(b.Release == p.o.Target)),
+			cmp.Compare(flag(p.hasOnlyCopy(a)), flag(p.hasOnlyCopy(b))),
 			cmp.Compare(flag(a.NodeID == p.o.Service.Primary), flag(b.NodeID == p.o.Service.Primary)),
 			slices.Compare(imbalanceWithout(peers, a), imbalanceWithout(peers, b)),
 			cmp.Compare(in[b.Zone], in[a.Zone]),

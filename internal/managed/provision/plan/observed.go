@@ -276,6 +276,8 @@ type Observed struct {
 	// starts this release unless the upgrade had replaced all nodes, because members may not
 	// have allowed the new one.
 	Runs string
+	// Changing: an operation is running that changes the network's nodes or their release.
+	Changing bool
 	// LeavesOldRelease: the service was last open on a release that is too old, so it recovers on Target.
 	LeavesOldRelease bool
 	// Restoring: a backup will replace the network's state. Staged: the backup is copied to

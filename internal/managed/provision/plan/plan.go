@@ -76,6 +76,8 @@ type planner struct {
 	steps []Step
 	// readers: the voters are as wanted, and the plan is now about the read replicas.
 	readers bool
+	// staying is a surplus node that must not leave, because it has the only copy of some entries.
+	staying *NodeView
 }
 
 func (p *planner) add(s Step) { p.steps = append(p.steps, s) }
@@ -262,7 +264,7 @@ func (p *planner) planRunning() {
 	if p.planWaitAfterDenial() || p.planMembership() {
 		return
 	}
-	if s.Status == tables.ServiceOpen && p.planEndOfUpgrade() {
+	if s.Status == tables.ServiceOpen && p.staying == nil && p.planEndOfUpgrade() {
 		return
 	}
 	if p.planEndpoint() {
@@ -275,6 +277,7 @@ func (p *planner) planRunning() {
 	if p.planWaitForVoters() {
 		return
 	}
+	p.planStaying()
 	p.planMove()
 	p.planReaders()
 }

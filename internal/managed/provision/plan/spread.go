@@ -147,7 +147,7 @@ func (p *planner) betterPlace(voters []NodeView) *driver.Placement {
 // planMove plans to start the additional node of a move. planMembership does the rest.
 func (p *planner) planMove() {
 	voters := p.settledVoters()
-	busy := func(n NodeView) bool { return n.Fetching || n.Unresponsive > 0 }
+	busy := func(n NodeView) bool { return n.Fetching || n.Unresponsive > 0 || p.hasOnlyCopy(n) }
 	if !p.o.TargetKnown || slices.ContainsFunc(p.o.Nodes, NodeView.isWaitingToMove) || slices.ContainsFunc(voters, busy) {
 		return
 	}
