@@ -112,6 +112,7 @@ func writeEntryWith(c *app.Context, e wire.Entry, meta metadata) (r record, err 
 		return r, err
 	}
 	r = record{Entry: e, secretKey: meta.withTags(e.Tags).SecretKey()}
+	endIdleTime(c)
 	m.put(c.Tx(), r)
 	c.Tx().Put(metadataMap, onlyKey, meta.encode())
 	noteCaller(c)

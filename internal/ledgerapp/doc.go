@@ -9,6 +9,6 @@
 // The package starts no goroutine.
 //
 // Reading order: routes.go, record.go, append.go, metadata.go, clock.go, read.go; list.go, query.go, search.go,
-// manifest.go, reset.go, horizon.go; access.go, users.go, roles.go, ended.go; protocol.go, body.go, dropped.go, paging.go; batch.go, unpack.go,
+// manifest.go, reset.go, horizon.go, gone.go; access.go, users.go, roles.go, ended.go; protocol.go, body.go, dropped.go, paging.go; batch.go, unpack.go,
 // lines.go, packed.go; metrics.go, service.go.
 package ledgerapp

@@ -56,6 +56,9 @@ func blank(tx app.Tx, mapName string, key []byte, horizon synod.SeqNo) {
 // beforeHorizon is an app.HorizonStep.
 func (l *ledger) beforeHorizon(horizon synod.SeqNo, transact func(app.Handler) error) error {
 	err := transact(func(c *app.Context) error { return l.keepClosedUntil(c, horizon) })
+	if err == nil {
+		err = l.recordGone(horizon, transact)
+	}
 	if err != nil {
 		return err
 	}

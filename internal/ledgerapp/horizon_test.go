@@ -109,6 +109,63 @@ func TestLedgerBeginsAtTheHorizon(t *testing.T) {
 	}
 }
 
+func TestPollerThatHasMissedNothingGoesOn(t *testing.T) {
+	f := startWithStep(t, wire.Private)
+	after := func(id string) string {
+		last := testkit.Must(synod.ParseTxID(id))
+		return "&fromTransactionId=" + synod.TxID{View: last.View, SeqNo: last.SeqNo + 1}.String()
+	}
+	gets := func(query, want string) {
+		t.Helper()
+		got, _ := f.list(query)
+		if len(got) != 1 || got[0].Contents != want {
+			t.Errorf("%s: got %+v, want the entry %q", query, got, want)
+		}
+	}
+	fails := func(query string) {
+		t.Helper()
+		f.admin.Get("/transactions"+v+query).ExpectError(410, synod.CodeHistoryGone)
+	}
+	first := f.add(in("quiet"), "first")
+	second := f.add(in("quiet"), "second")
+	seen := f.add(in("racing"), "seen")
+	horizon := f.settle()
+	f.add(in("racing"), "not polled yet")
+	f.settle()
+	f.list(in("racing")) // the index has loaded
+	f.admin.Post("/step", horizon.String()).Expect(204)
+	f.move(horizon)
+	gets("&allCollections=true"+after(seen), "not polled yet")
+	gets(in("racing")+after(seen), "not polled yet")
+	f.move(f.prepare())
+	// The step of an idle ledger writes nothing, or the horizon would never rest.
+	idle := f.settle()
+	f.admin.Post("/step", idle.String()).Expect(204)
+	f.Write(func(tx app.Tx) {
+		written, _ := tx.VersionOfPreviousWrite(goneMap, onlyKey)
+		if written > idle.SeqNo {
+			t.Errorf("the idle ledger has written transaction %d", written)
+		}
+	})
+	f.move(idle)
+	third := f.add(in("quiet"), "third")
+	f.settle()
+	gets(in("quiet")+after(second), "third")
+	fails(in("quiet") + after(first))
+	fails(in("racing") + after(seen))
+
+	t.Log("an earlier release moves the horizon, and records nothing")
+	f.move(f.settle())
+	fourth := f.add(in("quiet"), "fourth")
+	f.settle()
+	fails(in("quiet") + after(second))
+	f.move(f.prepare())
+	f.add(in("quiet"), "fifth")
+	f.settle()
+	gets(in("quiet")+after(fourth), "fifth")
+	fails(in("quiet") + after(third))
+}
+
 func TestClosedPeriodOutlastsItsManifest(t *testing.T) {
 	f := startWithStep(t, wire.Private)
 	f.SetClock(noon.Add(2 * time.Hour))

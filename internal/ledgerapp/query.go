@@ -92,6 +92,10 @@ func (in selection) bounds(c *app.Context) (from, to synod.SeqNo, err error) {
 			return 0, 0, err
 		}
 	}
+	collection := ""
+	if !in.All {
+		collection = in.collection()
+	}
 	switch {
 	case in.To != "":
 		var last synod.TxID
@@ -107,15 +111,17 @@ func (in selection) bounds(c *app.Context) (from, to synod.SeqNo, err error) {
 		if to = c.Node().Committed().SeqNo; to < first.SeqNo {
 			err = unknown(c, first)
 		}
-	case in.All:
-		to = writtenAt(c.Tx(), recordsMap, onlyKey)
 	default:
-		to = writtenAt(c.Tx(), mapsOf(c).logs, []byte(in.collection()))
+		to = newestIn(c, collection)
 	}
-	if err == nil && first.SeqNo <= to { // a reader who has all entries has lost nothing
-		err = checkKept(c, first.SeqNo)
+	from = first.SeqNo
+	if from < firstKept(c) && from > lastGone(c, collection) { // a reader who has all entries that are gone has lost nothing
+		from = firstKept(c)
 	}
-	return first.SeqNo, to, err
+	if err == nil && from <= to {
+		err = checkKept(c, from)
+	}
+	return from, to, err
 }
 
 // listsOf returns the lists that an entry must be in.

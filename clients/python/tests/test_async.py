@@ -151,6 +151,15 @@ class Async(Case, unittest.IsolatedAsyncioTestCase):
         self.assertEqual([event async for event in feed], [])
         self.assertEqual([request.headers["last-event-id"] for request in self.liar.seen("/app/feed")], ["2.1", "2.2", "2.2"])
 
+    async def test_a_quiet_feed_tells_its_position(self) -> None:
+        service = await self.open()
+        self.liar.lies["/app/feed"] = says(Response(200, b"id: 2.1\n\nid: 2.2\n\nid: 2.3\ndata: 3\n\n", {"content-type": "text/event-stream"}))
+        positions: list[object] = []
+        feed = service.follow("/app/feed", "2.1", on_position=positions.append)
+        self.assertEqual((await anext(feed)).json(), 3)
+        await feed.aclose()
+        self.assertEqual([str(position) for position in positions], ["2.2"])
+
     async def test_slow_work_is_not_on_the_loop(self) -> None:
         threads: dict[str, set[int]] = {}
 

@@ -16,6 +16,8 @@ export interface FollowOptions extends RequestOptions {
   since?: string
   /** Without `since`, begin with the service's first transaction. */
   fromStart?: boolean
+  /** Gets a newer checkpoint while no events come. Save it, or retention can pass the old one of a quiet feed. */
+  onPosition?: (id: string) => void | Promise<void>
   /** Ends the feed without an error. */
   signal?: AbortSignal
 }
@@ -52,6 +54,7 @@ export async function* follow(caller: Caller, path: string, options: FollowOptio
         if (id && (!since || id.seqno > since.seqno)) {
           since = id
           if (data !== undefined) yield { id: id.text, data }
+          else await options.onPosition?.(id.text)
         }
         if (options.signal?.aborted) return
         silence.restart(silenceMax)

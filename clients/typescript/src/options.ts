@@ -33,7 +33,7 @@ const functions = {
   call: { used: ['method', 'path', 'body', ...call] },
   write: { used: call },
   read: { used: call },
-  follow: { used: ['since', 'fromStart', 'signal', ...request], ignored: ['timeout'] },
+  follow: { used: ['since', 'fromStart', 'onPosition', 'signal', ...request], ignored: ['timeout'] },
   sync: { used: limits, ignored: request },
   receipt: { used: [...claims, ...limits], ignored: [...request, ...retry] },
   verifyCoseReceipt: { used: receipt, ignored: [...connect, 'nodeCertificate'] },

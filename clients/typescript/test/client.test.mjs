@@ -434,13 +434,11 @@ test('a feed resumes at its position, and tells each event once', async t => {
   )
   const events = []
   const reading = async () => {
-    for await (const event of client.follow('/app/feed', { since: '2.5' })) events.push(event)
+    const onPosition = id => events.push(id)
+    for await (const event of client.follow('/app/feed', { since: '2.5', onPosition })) events.push(event)
   }
   await assert.rejects(reading, { stage: 'request', status: 404 })
-  assert.deepEqual(events, [
-    { id: '2.6', data: 'a' },
-    { id: '2.9', data: 'b\né' },
-  ])
+  assert.deepEqual(events, [{ id: '2.6', data: 'a' }, '2.8', { id: '2.9', data: 'b\né' }])
   assert.deepEqual(
     mock.sent('/app/feed').map(r => r.headers['last-event-id']),
     ['2.5', '2.8', '2.8', '2.8', '2.9'],

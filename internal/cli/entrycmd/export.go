@@ -117,7 +117,7 @@ func warnOfExport(ctx context.Context, env *command.Env, l *entries.Ledger, o en
 		command.Warn(env, "no writer, time or tags are proved for %s: the node has sent none. Only entries that release 0.3.0 wrote lack them", command.Counted(result.WithoutMetadata, "entry"))
 	}
 	if result.NoPosition != nil {
-		command.Warn(env, "the export's position is not saved, so it cannot be continued once retention has removed its last entry: %v", result.NoPosition)
+		command.Warn(env, "the export's position is not saved, so it may fail once retention has removed its last entry: %v", result.NoPosition)
 	}
 	collection := o.Query.Get("collectionId")
 	if result.Entries > 0 || collection == "" {

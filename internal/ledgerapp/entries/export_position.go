@@ -3,7 +3,9 @@ package entries
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
+	"io/fs"
 	"maps"
 
 	"synod"
@@ -63,11 +65,14 @@ func (x *exporter) rootAt(ctx context.Context, signature synod.TxID) (string, er
 func (x *exporter) resumeAtPosition(ctx context.Context, gone error) error {
 	var p position
 	text, err := wholefile.Read(x.positionFile)
+	if errors.Is(err, fs.ErrNotExist) {
+		return x.resumeAfterLast(ctx)
+	}
 	if err == nil {
 		err = json.Unmarshal(text, &p)
 	}
 	if err != nil || p.Query != x.Label || p.Lines != x.kept || p.Last != x.last {
-		return hint.Add(gone, x.positionFile+" is missing or does not fit the file, so "+goneHint)
+		return hint.Add(gone, x.positionFile+" does not fit the file, so "+goneHint)
 	}
 	root, err := x.rootAt(ctx, p.Signature)
 	if err == nil && root != p.Root {
@@ -84,6 +89,27 @@ func (x *exporter) resumeAtPosition(ctx context.Context, gone error) error {
 	return x.skipQuietPart(ctx)
 }
 
+// resumeAfterLast continues a file without a position. Nothing can prove its last entry any more. But the ledger knows the
+// last entry that its collection has lost, and that must be the same transaction.
+func (x *exporter) resumeAfterLast(ctx context.Context) error {
+	status, err := x.Client().Status(ctx, x.last)
+	if err != nil {
+		return err
+	}
+	err = x.countFrom(ctx, x.last.String())
+	if err != nil && !isGone(err) {
+		return err
+	}
+	if err == nil || status != synod.TxCommitted {
+		return hint.Add(fmt.Errorf("this ledger never had its entry %s: the file is from another ledger, or a recovery has lost the entry", x.last), otherFile)
+	}
+	x.searched = x.last.SeqNo
+	if x.isSearched() {
+		return nil
+	}
+	return x.skipQuietPart(ctx)
+}
+
 // isSearched reports whether the query ends with a transaction that the export has reached.
 func (x *exporter) isSearched() bool {
 	return x.Query.Has("toTransactionId") && seqnoOf(x.Query.Get("toTransactionId")) <= x.searched
@@ -94,17 +120,23 @@ func (x *exporter) afterSearched() string {
 	return synod.TxID{View: x.last.View, SeqNo: x.searched + 1}.String()
 }
 
-// skipQuietPart goes on after a horizon that has passed the position. The ledger remembers the last transaction of each
-// collection, and refuses a range without an end only if the collection has an entry in it.
+// skipQuietPart goes on after a horizon that has passed the position. The ledger refuses a range without an end only if the
+// collection has lost an entry in it.
 func (x *exporter) skipQuietPart(ctx context.Context) error {
-	query := maps.Clone(x.Query)
-	query.Del("maxpagesize")
-	query.Del("toTransactionId")
-	query.Set("fromTransactionId", x.afterSearched())
-	_, err := x.Read(ctx, path("entryCount", query), new(manifest.Count))
+	err := x.countFrom(ctx, x.afterSearched())
 	if isGone(err) {
 		return hint.Add(err, goneHint)
 	}
-	x.searched = x.about.Horizon
+	x.searched = max(x.searched, x.about.Horizon)
+	return err
+}
+
+// countFrom returns the ledger's error for the export's query from a transaction on, without an end.
+func (x *exporter) countFrom(ctx context.Context, first string) error {
+	query := maps.Clone(x.Query)
+	query.Del("maxpagesize")
+	query.Del("toTransactionId")
+	query.Set("fromTransactionId", first)
+	_, err := x.Read(ctx, path("entryCount", query), new(manifest.Count))
 	return err
 }

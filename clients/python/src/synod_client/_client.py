@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import os
 import re
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from pathlib import Path
 from typing import Any
 
@@ -149,8 +149,10 @@ class Client:
 
         return await self.session.in_turn(deadline, lambda: self.session.run(deadline, prove))
 
-    def follow(self, path: str, since: TxID | str | None, params: Params | None, timeout: float) -> Follower:
-        return Follower(self.session, _query.target(path, params), since, self._credentials, timeout)
+    def follow(
+        self, path: str, since: TxID | str | None, params: Params | None, timeout: float, on_position: Callable[[TxID], object] | None
+    ) -> Follower:
+        return Follower(self.session, _query.target(path, params), since, self._credentials, timeout, on_position)
 
     def _deadline(self, timeout: float | None) -> Deadline:
         return Deadline(self._timeout if timeout is None else timeout)

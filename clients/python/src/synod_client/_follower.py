@@ -68,8 +68,15 @@ class _Connection:
 
 class Follower:
     def __init__(
-        self, session: Session, path: str, since: TxID | str | None, credentials: Callable[[], Awaitable[dict[str, str]]], timeout: float
+        self,
+        session: Session,
+        path: str,
+        since: TxID | str | None,
+        credentials: Callable[[], Awaitable[dict[str, str]]],
+        timeout: float,
+        on_position: Callable[[TxID], object] | None,
     ) -> None:
+        self._on_position = on_position
         self._session, self._path, self._credentials, self._timeout = session, path, credentials, timeout
         self._from_start = since == "start"
         self._since = None if since is None or self._from_start else TxID.parse(since)
@@ -86,6 +93,8 @@ class Follower:
                 self._since = tx
                 if data is not None:
                     self._event = Event(tx, data)
+                elif self._on_position:
+                    self._on_position(tx)
 
     def take(self) -> Event:
         event, self._event = self._event, None

@@ -6,7 +6,7 @@ import asyncio
 import importlib
 import math
 import os
-from collections.abc import AsyncGenerator, Coroutine, Generator, Mapping, Sequence
+from collections.abc import AsyncGenerator, Callable, Coroutine, Generator, Mapping, Sequence
 from typing import Any, final
 
 from . import _body, _parse
@@ -156,12 +156,21 @@ class AsyncService:
         """Fetches and verifies a receipt. It is COSE, or JSON if the transaction is from before a recovery."""
         return await self._runtime.complete(self._client.receipt, transaction_id, claims, claims_digest, timeout)
 
-    def follow(self, path: str, since: TxID | str | None = None, *, params: Params | None = None, timeout: float = math.inf) -> AsyncFeed:
+    def follow(
+        self,
+        path: str,
+        since: TxID | str | None = None,
+        *,
+        params: Params | None = None,
+        timeout: float = math.inf,
+        on_position: Callable[[TxID], object] | None = None,
+    ) -> AsyncFeed:
         """Yields a feed's events after `since`, in order and once each. `timeout` limits each outage.
 
-        With "start" it begins with the first transaction, and with None with the next.
+        With "start" it begins with the first transaction, and with None with the next. While no events come,
+        `on_position` gets newer checkpoints.
         """
-        return AsyncFeed(self._runtime, self._client.follow(path, since, params, timeout))
+        return AsyncFeed(self._runtime, self._client.follow(path, since, params, timeout, on_position))
 
 
 class AsyncFeed:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import math
 import os
-from collections.abc import Generator, Mapping, Sequence
+from collections.abc import Callable, Generator, Mapping, Sequence
 from typing import Any, final
 
 from . import _parse
@@ -138,13 +138,20 @@ class Service:
         return complete(self._client.receipt(transaction_id, claims, claims_digest, timeout))
 
     def follow(
-        self, path: str, since: TxID | str | None = None, *, params: Params | None = None, timeout: float = math.inf
+        self,
+        path: str,
+        since: TxID | str | None = None,
+        *,
+        params: Params | None = None,
+        timeout: float = math.inf,
+        on_position: Callable[[TxID], object] | None = None,
     ) -> Generator[Event]:
         """Yields a feed's events after `since`, in order and once each. `timeout` limits each outage.
 
-        With "start" it begins with the first transaction, and with None with the next.
+        With "start" it begins with the first transaction, and with None with the next. While no events come,
+        `on_position` gets newer checkpoints.
         """
-        return _events(self._client.follow(path, since, params, timeout))
+        return _events(self._client.follow(path, since, params, timeout, on_position))
 
 
 def _events(follower: Follower) -> Generator[Event]:
