@@ -29,7 +29,7 @@ func TestADiskStaysIfTheRecoveryEndsBeforeItsLastSignature(t *testing.T) {
 	w.start()
 	w.turns(model.ConditionDisksKept, "True", model.ReasonNotRead)
 	got := w.network("net1").Condition(model.ConditionDisksKept).Message
-	want := fmt.Sprintf("continues from %s, and node %d has signed entries up to %s", valid, n.Ordinal, invalid)
+	want := fmt.Sprintf("continues from %s, and node %d has signed transactions up to %s", valid, n.Ordinal, invalid)
 	if !strings.Contains(got, want) {
 		t.Errorf("got %q, want %q in it", got, want)
 	}

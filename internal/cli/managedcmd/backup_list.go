@@ -46,7 +46,7 @@ func newBackupList(env *command.Env) *cobra.Command {
 		if asOf.IsZero() && !p.WantsJSON() {
 			defer mentionHidden(ctx, c, cl, ofHidden)
 		}
-		return command.PrintList(p, backups, []string{"backup", "network", "made", "last entry", "bytes", "kind"}, func(b model.BackupRecord) []string {
+		return command.PrintList(p, backups, []string{"backup", "network", "made", "last transaction", "bytes", "kind"}, func(b model.BackupRecord) []string {
 			return []string{b.Share, path.Base(b.Network), b.At.Local().Format(time.DateTime), strconv.FormatUint(b.Seqno, 10), strconv.FormatInt(b.SizeBytes, 10), kindOf(b)}
 		})
 	})
@@ -93,7 +93,7 @@ func listBackups(ctx context.Context, cl *armclient.Client, address string) (bac
 }
 
 func printHidden(p *command.Printer, backups []model.BackupRecord) error {
-	return command.PrintList(p, backups, []string{"backup", "network", "last entry", "as of"}, func(b model.BackupRecord) []string {
+	return command.PrintList(p, backups, []string{"backup", "network", "last transaction", "as of"}, func(b model.BackupRecord) []string {
 		return []string{b.Share, path.Base(b.Network), strconv.FormatUint(b.Seqno, 10), b.AsOf.Format(time.RFC3339Nano)}
 	})
 }

@@ -65,7 +65,7 @@ number or its ID in the list. Failed nodes are replaced automatically.`,
 	p := command.NewPrinter(env, c)
 	n, name := newNetworkControl(env, c)
 	noWait := c.Flags().Bool("no-wait", false, "do not wait for the end of the operation")
-	force := c.Flags().Bool("force", false, "retire the node even if the others cannot fetch ledger entries that only it has")
+	force := c.Flags().Bool("force", false, "retire the node even if the others cannot fetch transactions that only it has")
 	c.RunE = func(cmd *cobra.Command, argv []string) error {
 		path, err := name.path(cmd, argv[:1])
 		if err != nil {

@@ -147,7 +147,7 @@ func (s *Server) replaceNode(c *call, n model.Network) error {
 		}
 		if !in.Force && n.HasOnlyCopy(node) {
 			return errorf(http.StatusConflict, model.CodeOnlyCopy, "force",
-				"Node %d has the only copy of some ledger entries, and the other nodes have failed to fetch them. Mend the cause in their logs first. "+
+				"Node %d has the only copy of some transactions, and the other nodes have failed to fetch them. Mend the cause in their logs first. "+
 					"To retire the node anyway, set force (synod network nodes replace --force). Its files are kept.", ordinal)
 		}
 		return s.startAction(c, n, model.KindReplace, model.ReplaceInput{Ordinal: ordinal})

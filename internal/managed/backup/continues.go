@@ -84,7 +84,7 @@ func (m *Manifest) ContinuesIn(ctx context.Context, st backupstore.Store, src no
 		return ErrBehind
 	}
 	if !identity.SameKey(m.Service, service) {
-		return fmt.Errorf("cannot tell whether the recovered service continues backup %s: give a node the ledger file with entry %d", m.Name, m.Last)
+		return fmt.Errorf("cannot tell whether the recovered service continues backup %s: give a node the ledger file with transaction %d", m.Name, m.Last)
 	}
 	return nil
 }

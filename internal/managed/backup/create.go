@@ -73,7 +73,7 @@ func Create(ctx context.Context, st backupstore.Store, name string, src nodefile
 	}
 	c.AddedBytes += added
 	if m.Last < about.Through {
-		return nil, fmt.Errorf("the nodes that respond have complete ledger files only up to entry %d, but %d is committed: back up again", m.Last, about.Through)
+		return nil, fmt.Errorf("the nodes that respond have complete ledger files only up to transaction %d, but %d is committed: back up again", m.Last, about.Through)
 	}
 	objects, err := st.List(ctx, seriesDir(m.Series))
 	if err != nil {
@@ -236,7 +236,7 @@ func (c *Created) verify(ctx context.Context, st backupstore.Store, dir string, 
 	files, o := done.resume(files, about, copyBytes)
 	c.Check, err = m.verifyIn(ctx, st, dir, files, &done, o)
 	if errors.Is(err, errSnapshot) && m.Pruned > 0 {
-		return fmt.Errorf("the ledger is pruned up to entry %d, so a restore needs a snapshot: %w", m.Pruned, err)
+		return fmt.Errorf("the ledger is pruned up to transaction %d, so a restore needs a snapshot: %w", m.Pruned, err)
 	}
 	if errors.Is(err, errSnapshot) {
 		// A node's bad snapshot must not prevent the backup of its ledger, which has all data.
@@ -249,7 +249,7 @@ func (c *Created) verify(ctx context.Context, st backupstore.Store, dir string, 
 	}
 	snapshot, _ := m.snapshot()
 	if m.Pruned > 0 && done.Snapshot != snapshot && !o.opaqueSnapshots {
-		return fmt.Errorf("the ledger is pruned up to entry %d, and does not record %s, which a restore needs: back up again while the network serves", m.Pruned, snapshot.Path)
+		return fmt.Errorf("the ledger is pruned up to transaction %d, and does not record %s, which a restore needs: back up again while the network serves", m.Pruned, snapshot.Path)
 	}
 	c.Progress = done
 	m.NoRecoveryShares = c.Check.noRecoveryShares()

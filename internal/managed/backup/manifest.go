@@ -172,7 +172,7 @@ func parseManifest(b []byte, name string) (*Manifest, error) {
 		return nil, err
 	}
 	if m.Last != last {
-		return nil, fmt.Errorf("its manifest names entry %d as the last, but its ledger files end at %d", m.Last, last)
+		return nil, fmt.Errorf("its manifest names transaction %d as the last, but its ledger files end at %d", m.Last, last)
 	}
 	err = cmp.Or(m.checkPieces(), m.checkPruned(m.Files))
 	if err != nil {
@@ -206,7 +206,7 @@ func checkFiles(earlier *Earlier, files []File) (last synod.SeqNo, err error) {
 				return 0, fmt.Errorf("%q is not a committed ledger file", f.Path)
 			}
 			if n.Start != last+1 {
-				return 0, fmt.Errorf("ledger file %q begins at entry %d instead of %d", f.Path, n.Start, last+1)
+				return 0, fmt.Errorf("ledger file %q begins at transaction %d instead of %d", f.Path, n.Start, last+1)
 			}
 			last = n.End
 		case snapshotDir + "/":

@@ -244,7 +244,7 @@ func TestRoundOfALongBackupCostsWhatIsNew(t *testing.T) {
 		st.at(6, func() error { return errors.New("more than six requests") })
 		m, err := Append(t.Context(), st, "live", nodesOf(t, s), about)
 		if tc.gap {
-			if err == nil || !strings.Contains(err.Error(), "entry 100021 is missing") {
+			if err == nil || !strings.Contains(err.Error(), "transaction 100021 is missing") {
 				t.Errorf("%+v: got %v, want the gap", tc, err)
 			}
 			continue

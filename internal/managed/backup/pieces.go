@@ -50,7 +50,7 @@ func (m *Manifest) pieces() []File {
 func (m *Manifest) checkPieces() error {
 	pieces := m.pieces()
 	if m.Open != 0 && (m.Series != "" || len(pieces) == 0 || chunkOf(pieces[0]).Start != m.Open) {
-		return fmt.Errorf("its manifest names entry %d as the first of the open ledger file, but no file of its own begins there", m.Open)
+		return fmt.Errorf("its manifest names transaction %d as the first of the open ledger file, but no file of its own begins there", m.Open)
 	}
 	for _, r := range m.Replaced {
 		_, ok := nodefiles.CommittedChunk(path.Base(r.Path))

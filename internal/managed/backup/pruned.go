@@ -35,9 +35,9 @@ func (m *Manifest) checkPruned(files []File) error {
 	_, at := m.snapshot()
 	switch {
 	case m.Erased.SeqNo > pruned:
-		return fmt.Errorf("its manifest says that it is erased up to entry %d, but it is pruned only up to %d", m.Erased.SeqNo, pruned)
+		return fmt.Errorf("its manifest says that it is erased up to transaction %d, but it is pruned only up to %d", m.Erased.SeqNo, pruned)
 	case pruned > 0 && (at < pruned || at > m.Last):
-		return fmt.Errorf("it is pruned up to entry %d and has no snapshot between there and its end, so nothing can restore the state", pruned)
+		return fmt.Errorf("it is pruned up to transaction %d and has no snapshot between there and its end, so nothing can restore the state", pruned)
 	}
 	return nil
 }
@@ -79,13 +79,13 @@ func (m *Manifest) planSnapshot(ctx context.Context, src nodefiles.Source, origi
 	}
 	switch {
 	case needed && name.SeqNo < m.Pruned:
-		return nil, false, fmt.Errorf("the ledger is pruned up to entry %d, and the nodes have no snapshot from there on, so nothing could restore the state: "+
+		return nil, false, fmt.Errorf("the ledger is pruned up to transaction %d, and the nodes have no snapshot from there on, so nothing could restore the state: "+
 			"keep the earlier backups, and see the nodes' logs", m.Pruned)
 	case needed && name.SeqNo < oldest:
-		return nil, false, fmt.Errorf("%w: the pruned ledger needs a snapshot from after the recovery at entry %d, and the nodes have none yet: back up again while the network serves",
+		return nil, false, fmt.Errorf("%w: the pruned ledger needs a snapshot from after the recovery at transaction %d, and the nodes have none yet: back up again while the network serves",
 			nodefiles.ErrChanged, origin)
 	case needed && reach > m.Last:
-		return nil, false, fmt.Errorf("%w: the pruned ledger needs %s, but the complete ledger files end at entry %d, before its evidence: back up again while the network serves",
+		return nil, false, fmt.Errorf("%w: the pruned ledger needs %s, but the complete ledger files end at transaction %d, before its evidence: back up again while the network serves",
 			nodefiles.ErrChanged, newest.Name, m.Last)
 	case name.SeqNo > at && reach <= m.Last:
 		return newest, true, nil

@@ -26,7 +26,7 @@ func Fetch(ctx context.Context, st backupstore.Store, name, dir string, o Option
 		return nil, err
 	}
 	if o.First > 1 && m.Last < o.First {
-		return nil, fmt.Errorf("%w: it ends at entry %d, before the checkpoint: %w", ErrUnexpected, m.Last, ledgercheck.ErrNotContinued)
+		return nil, fmt.Errorf("%w: it ends at transaction %d, before the checkpoint: %w", ErrUnexpected, m.Last, ledgercheck.ErrNotContinued)
 	}
 	files, _, err := m.contents(ctx, st, max(o.First, 1))
 	if err != nil {

@@ -53,7 +53,7 @@ func (m *Manifest) verifySnapshot(ctx context.Context, st backupstore.Store, dir
 // sequence numbers in its name, or nil.
 func matchSnapshot(ctx context.Context, dir string, f File, trust snapshot.Trust, last, evidence *ledger.Entry) (proved bool, err error) {
 	if last == nil || trust.Service == nil {
-		return false, fmt.Errorf("the ledger has no state at entry %d", trust.Name.SeqNo)
+		return false, fmt.Errorf("the ledger has no state at transaction %d", trust.Name.SeqNo)
 	}
 	file, err := os.Open(filepath.Clean(filepath.Join(dir, f.Path)))
 	if err != nil {
@@ -68,7 +68,7 @@ func matchSnapshot(ctx context.Context, dir string, f File, trust snapshot.Trust
 	case err != nil:
 		return false, err
 	case proof.Leaf != last.Leaf():
-		return false, fmt.Errorf("it follows another entry than %s", last.TxID)
+		return false, fmt.Errorf("it follows another transaction than %s", last.TxID)
 	case evidence == nil || evidence.TxID != proof.Evidence:
 		return false, nil
 	}
@@ -101,7 +101,7 @@ func (m *Manifest) readEntries(ctx context.Context, st backupstore.Store, dir st
 			}
 			found[seqno] = entryIn(ctx, filepath.Join(dir, f.Path), seqno)
 			if found[seqno] == nil {
-				return nil, fmt.Errorf("cannot read entry %d from the copy of %s: check the disk of %s", seqno, f.Path, dir)
+				return nil, fmt.Errorf("cannot read transaction %d from the copy of %s: check the disk of %s", seqno, f.Path, dir)
 			}
 		}
 	}

@@ -224,7 +224,7 @@ func (m *Manifest) planChunks(ctx context.Context, src nodefiles.Source, now tim
 	}
 	chunks, missing := nodefiles.Follow(all, next)
 	if missing != 0 {
-		return nil, fmt.Errorf("entry %d is missing in the nodes' committed ledger files: a backup needs every entry, and a node that joined from a snapshot lacks the earlier ones", missing)
+		return nil, fmt.Errorf("transaction %d is missing in the nodes' committed ledger files: a backup needs every transaction, and a node that joined from a snapshot lacks the earlier ones", missing)
 	}
 	if len(chunks) == 0 {
 		return nil, nil

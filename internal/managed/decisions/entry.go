@@ -141,7 +141,7 @@ func countFinal[ID comparable](votes map[ID]bool) (votedFor, votedAgainst int) {
 
 func (w *writer) newProposal(id string, info tables.ProposalInfo) error {
 	body := w.decoded.Bodies[id]
-	title := "Proposal made before the first ledger entry that is here"
+	title := "Proposal made before the first transaction that is here"
 	if body != nil {
 		names, err := w.names()
 		if err != nil {

@@ -110,7 +110,7 @@ func (s Status) RestoreWarning(b BackupRecord) string {
 	last := min(b.Seqno, s.SharedUpTo(b.Service))
 	var sentences []string
 	if last < voted.RecordedAt {
-		sentences = append(sentences, fmt.Sprintf("The backup is from before the horizon moved to entry %d, so the restore brings back transactions and rows that were erased.", voted.Horizon))
+		sentences = append(sentences, fmt.Sprintf("The backup is from before the horizon moved to transaction %d, so the restore brings back transactions and rows that were erased.", voted.Horizon))
 	}
 	if last < voted.VotedBy && (voted.PeriodSeconds > 0 || voted.UpTo > 0) {
 		sentences = append(sentences, "The backup lacks the members' last vote for retention, so the restore ends that retention until they vote again.")

@@ -94,7 +94,7 @@ func (e *csvExport) begin(_ model.Network, page decisions.Page, behind bool) {
 	_ = e.w.Write(columns)
 	if page.From != 1 || behind { // an auditor must not take a part for the whole
 		row := make([]string, len(columns))
-		row[1], row[2] = "incomplete", fmt.Sprintf("This file covers the ledger only from entry %d to entry %d.", page.From, page.Upto.SeqNo)
+		row[1], row[2] = "incomplete", fmt.Sprintf("This file covers the ledger only from transaction %d to transaction %d.", page.From, page.Upto.SeqNo)
 		_ = e.w.Write(row)
 	}
 }

@@ -128,10 +128,10 @@ func (p *Portal) ledgerEntry(_ http.ResponseWriter, r *http.Request, n model.Net
 	}
 	e, file, offset, err := p.findEntry(r.Context(), n, files, synod.SeqNo(seqno))
 	if errors.Is(err, errPrunedEntry) {
-		return nil, &problem{http.StatusGone, synod.CodeHistoryGone, "Entry " + r.PathValue("seqno") + " is gone: members have voted for retention."}
+		return nil, &problem{http.StatusGone, synod.CodeHistoryGone, "Transaction " + r.PathValue("seqno") + " is gone: members have voted for retention."}
 	}
 	if errors.Is(err, errNoEntry) {
-		return nil, &problem{http.StatusNotFound, "NoEntry", "The ledger has no entry " + r.PathValue("seqno") + "."}
+		return nil, &problem{http.StatusNotFound, "NoEntry", "The ledger has no transaction " + r.PathValue("seqno") + "."}
 	}
 	if err != nil {
 		return nil, err

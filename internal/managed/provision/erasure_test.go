@@ -31,7 +31,7 @@ func TestRestoreTellsOfAHorizonThatHasMovedSinceTheBackup(t *testing.T) {
 		w.net.Status = tt.replaced
 		w.op = op
 		w.tellIfHorizonMovesBack(t.Context(), tt.backup)
-		if strings.Contains(horizonNote(op.Steps), "moved to entry 40") != tt.tells {
+		if strings.Contains(horizonNote(op.Steps), "moved to transaction 40") != tt.tells {
 			t.Errorf("%s: got %+v", name, op.Steps)
 		}
 	}

@@ -165,7 +165,7 @@ func TestDisksBeyondTheRecoveredLedgerStay(t *testing.T) {
 	}
 	b.wantDisks(nil, "bank-0")
 	_, message, err := b.KeptDisks(ctx, "money/bank", true)
-	if !strings.Contains(message, "continues from 3.40, and bank-0 has signed entries up to 3.50") {
+	if !strings.Contains(message, "continues from 3.40, and bank-0 has signed transactions up to 3.50") {
 		t.Errorf("got %q and %v, want the range", message, err)
 	}
 }

@@ -102,7 +102,7 @@ func (s prefixed) prefixExcerpt(ctx context.Context, name ledger.PrefixName, siz
 		}
 		piece, err := s.Piece(ctx, first, name.End)
 		if piece == nil {
-			yield(ledger.Placed{}, cmp.Or(err, fmt.Errorf("no node can send the entries %d to %d", first, name.End)))
+			yield(ledger.Placed{}, cmp.Or(err, fmt.Errorf("no node can send the transactions %d to %d", first, name.End)))
 			return
 		}
 		r := remoteFile{ctx, s.Nodes, prefixPath + ledger.PrefixName{Start: first, End: name.End}.String(), piece.SizeBytes}

@@ -57,7 +57,7 @@ func (r *Runner) backUp(ctx context.Context, n model.Network, op model.Operation
 	}
 	check := made.Check
 	report("CopyFiles", model.OperationSucceeded, fmt.Sprintf("%d files, %d bytes, of which %d are new", check.Files, check.Bytes, made.AddedBytes))
-	report("VerifyBackup", model.OperationSucceeded, fmt.Sprintf("%d entries, signed up to %s", check.Entries, check.Good))
+	report("VerifyBackup", model.OperationSucceeded, fmt.Sprintf("%d transactions, signed up to %s", check.Entries, check.Good))
 	left, err := r.protect(ctx, n.ID, st, made)
 	if err != nil {
 		return nil, err
@@ -85,7 +85,7 @@ func (r *Runner) backUp(ctx context.Context, n model.Network, op model.Operation
 		left += missingEntries(n, record)
 	}
 	return json.Marshal(model.MessageResult{
-		Message: fmt.Sprintf("backup %s: %d entries in %d bytes (%d new), %s", record.Share, check.Entries, check.Bytes, made.AddedBytes, check.Verdict()) + left,
+		Message: fmt.Sprintf("backup %s: %d transactions in %d bytes (%d new), %s", record.Share, check.Entries, check.Bytes, made.AddedBytes, check.Verdict()) + left,
 		Backup:  &record,
 	})
 }
@@ -98,7 +98,7 @@ func missingEntries(n model.Network, b model.BackupRecord) string {
 	case isRecovering(n):
 		return ". It may lack the last writes: a service that is being recovered completes no ledger file. Back up again when it is open"
 	case committed > b.Seqno:
-		return fmt.Sprintf(". It lacks the committed entries %d to %d: %s", b.Seqno+1, committed, advice)
+		return fmt.Sprintf(". It lacks the committed transactions %d to %d: %s", b.Seqno+1, committed, advice)
 	case committed == 0 || n.Status.RunningState != model.RunningPaused:
 		return ". It may lack the last writes: " + advice
 	}

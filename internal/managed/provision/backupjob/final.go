@@ -79,7 +79,7 @@ func (r *Runner) EndFinal(ctx context.Context, n model.Network, op model.Operati
 	case b.NoRecoveryShares:
 		result.Message = fmt.Sprintf("the final backup %s cannot be restored, because the service was never open", b.Share)
 	case b.Seqno < n.Status.CommittedSeqno && isOpen(n):
-		result.Message += fmt.Sprintf(". It lacks the committed entries %d to %d, which no disk had", b.Seqno+1, n.Status.CommittedSeqno)
+		result.Message += fmt.Sprintf(". It lacks the committed transactions %d to %d, which no disk had", b.Seqno+1, n.Status.CommittedSeqno)
 	}
 	return result, nil
 }

@@ -147,7 +147,7 @@ func cutSince(made model.BackupRecord, last uint64) error {
 	if last >= made.Seqno {
 		return nil
 	}
-	return fmt.Errorf("it was cut: it ends at entry %d, but the server has verified it up to %s", last, lastOf(made))
+	return fmt.Errorf("it was cut: it ends at transaction %d, but the server has verified it up to %s", last, lastOf(made))
 }
 
 // compareWithMade adds to the backups of a store what the server has recorded of them.

@@ -78,7 +78,7 @@ func (r *Runner) Rehearse(ctx context.Context, n model.Network, op model.Operati
 	if err := n.Desired.CheckBackupKind(check.Manifest.LedgerType); err != nil {
 		return nil, err
 	}
-	report("FetchBackup", model.OperationSucceeded, fmt.Sprintf("%d entries, %s", check.Entries, check.Verdict()))
+	report("FetchBackup", model.OperationSucceeded, fmt.Sprintf("%d transactions, %s", check.Entries, check.Verdict()))
 	report("RecoverNode", model.OperationRunning, "")
 	rel, err := r.releaseToRehearse(n)
 	if err != nil {
@@ -101,7 +101,7 @@ func (r *Runner) Rehearse(ctx context.Context, n model.Network, op model.Operati
 	r.recordCheck(ctx, n.ID, st, in.Share, nil, backup.BadRecovery)
 	took := time.Since(began).Round(time.Millisecond)
 	report("RecoverNode", model.OperationSucceeded, fmt.Sprintf("the node serves all transactions up to %s", reached))
-	message := fmt.Sprintf("backup %s: %d entries %s, served by a recovered node after %v", in.Share, check.Entries, check.Verdict(), took)
+	message := fmt.Sprintf("backup %s: %d transactions %s, served by a recovered node after %v", in.Share, check.Entries, check.Verdict(), took)
 	if check.Contains.IsZero() {
 		message += ". The server has no record of where this backup has ended, so nothing shows that it was not cut"
 	}

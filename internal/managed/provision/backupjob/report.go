@@ -148,13 +148,13 @@ func (r *Runner) continuousFault(n model.Network, state backupState) model.Condi
 		return notRecent("NoBackup", "the store has no continuous backup of this service")
 	case r.continuousIsComplete(continuous, stored.Share), paused && committed > 0 && copied >= committed:
 	case copied < committed && (paused || !continuous.completeAt.IsZero() || continuous.rotation.failure != ""):
-		message := fmt.Sprintf("the continuous backup ends at entry %d, and the ledger at %d", copied, committed)
+		message := fmt.Sprintf("the continuous backup ends at transaction %d, and the ledger at %d", copied, committed)
 		if continuous.rotation.failure != "" {
 			message += ": cannot end the ledger file: " + continuous.rotation.failure
 		}
 		return notRecent("BackupBehind", message)
 	default:
-		return unknown("NotChecked", fmt.Sprintf("the continuous backup ends at entry %d; it is not known to have all writes older than a minute", copied))
+		return unknown("NotChecked", fmt.Sprintf("the continuous backup ends at transaction %d; it is not known to have all writes older than a minute", copied))
 	}
 	return model.Condition{}
 }

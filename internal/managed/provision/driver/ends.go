@@ -32,7 +32,7 @@ func (e Ends) Describe(name string) string {
 	case e.Disk.SeqNo == 0:
 		return fmt.Sprintf("The service continues from %s, and the end of %s is unknown. ", e.Recovered, name)
 	}
-	return fmt.Sprintf("The service continues from %s, and %s has signed entries up to %s. ", e.Recovered, name, e.Disk)
+	return fmt.Sprintf("The service continues from %s, and %s has signed transactions up to %s. ", e.Recovered, name, e.Disk)
 }
 
 // KeepLater adds to the result of backup.FurthestTip, if an earlier recovery has continued without the chosen disk.

@@ -94,7 +94,7 @@ func (h History) Copy(ctx context.Context, to, from string) error {
 		return ok && n.Committed && !n.Recovery && !n.Ignored && uint64(n.End) < h.Before
 	})
 	if err == nil && copied == 0 {
-		err = fmt.Errorf("the disk has no ledger file before entry %d", h.Before)
+		err = fmt.Errorf("the disk has no ledger file before transaction %d", h.Before)
 	}
 	return err
 }

@@ -86,7 +86,7 @@ func (w *Watcher) nodeStatus(o *plan.Observed, n plan.NodeView) model.NodeStatus
 	case n.DiskFull:
 		s.Health, s.Reason = model.HealthUnknown, "its disk is full"
 	case n.Stalled:
-		s.Health, s.Reason = model.HealthUnknown, "it stores no new entries: check its disk and its link to the primary"
+		s.Health, s.Reason = model.HealthUnknown, "it stores no new transactions: check its disk and its link to the primary"
 	case n.Waiting != "":
 		s.Health, s.Reason = model.HealthUnknown, "waiting to start: "+n.Waiting
 	case o.Service.Known && s.Role == model.RoleReader && !n.Serves:

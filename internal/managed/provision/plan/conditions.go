@@ -62,7 +62,7 @@ func Conditions(old []model.Condition, d model.Desired, o Observed, steps []Step
 		all[0].Message = p.describeWritesWait()
 	}
 	if len(stalled) > 0 {
-		all[1].Reason, all[1].Message = model.ReasonNodesStalled, "no new entries are stored by "+strings.Join(stalled, ", ")+": check the disks, and the links to the primary"
+		all[1].Reason, all[1].Message = model.ReasonNodesStalled, "no new transactions are stored by "+strings.Join(stalled, ", ")+": check the disks, and the links to the primary"
 		if o.disksStopWrites() {
 			all[0].Reason, all[0].Message = all[1].Reason, all[1].Message
 		}

@@ -101,7 +101,7 @@ func (p *planner) planSpare() bool {
 	s := &p.steps[len(p.steps)-1]
 	s.Background = true // the network is in its desired state
 	s.Zone, s.History = from.Zone, &driver.History{Node: from.Ordinal, Before: before}
-	s.Message = fmt.Sprintf("only the disk of node %d has the ledger entries before %d", from.Ordinal, before)
+	s.Message = fmt.Sprintf("only the disk of node %d has the transactions before %d", from.Ordinal, before)
 	return true
 }
 
@@ -151,7 +151,7 @@ func (p *planner) remove(kind StepKind, n NodeView, reason, message string) {
 func waitForHistory(n NodeView, lacking []NodeView) Step {
 	return Step{
 		Kind: StepWait, Ordinal: n.Ordinal, Reason: ReasonHistory, Background: true,
-		Message: fmt.Sprintf("its disk stays until the other nodes have all its ledger entries: missing on %s", nodeNames(lacking)),
+		Message: fmt.Sprintf("its disk stays until the other nodes have all its transactions: missing on %s", nodeNames(lacking)),
 	}
 }
 
@@ -231,7 +231,7 @@ func wholeLedger(o Observed, steps []Step) model.Condition {
 		}
 		switch {
 		case n.LedgerFrom > 1:
-			missing = append(missing, fmt.Sprintf("node %d lacks the entries before %d", n.Ordinal, n.LedgerFrom))
+			missing = append(missing, fmt.Sprintf("node %d lacks the transactions before %d", n.Ordinal, n.LedgerFrom))
 			fetching = fetching || n.Fetching
 		case n.LedgerFrom == 1 && len(missing) == 0:
 			c.Status, c.Reason = "True", "Whole"

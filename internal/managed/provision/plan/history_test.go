@@ -78,9 +78,9 @@ func TestLedgerWholeNamesNodesThatLackEntries(t *testing.T) {
 	t.Parallel()
 	for want, nodes := range map[string][]string{
 		"True Whole ": {"0 Pvt", "1 vt", "2 vt"},
-		"False Fetching node 1 lacks the entries before 500, the disk of node 0 stays until then":                                     {"0 rR", "1 Pvthf", "2 vt", "3 vt"},
-		"False Missing node 1 lacks the entries before 500, node 2 lacks the entries before 500":                                      {"1 Pvth", "2 vth", "3 vt"},
-		"False Missing node 1 lacks the entries before 500, node 2 lacks the entries before 500, the disk of node 0 stays until then": {"0 rRd", "1 Pvth", "2 vth"},
+		"False Fetching node 1 lacks the transactions before 500, the disk of node 0 stays until then":                                          {"0 rR", "1 Pvthf", "2 vt", "3 vt"},
+		"False Missing node 1 lacks the transactions before 500, node 2 lacks the transactions before 500":                                      {"1 Pvth", "2 vth", "3 vt"},
+		"False Missing node 1 lacks the transactions before 500, node 2 lacks the transactions before 500, the disk of node 0 stays until then": {"0 rRd", "1 Pvth", "2 vth"},
 		"Unknown NotSeen ": {"0 Pvtu", "1 vtu", "2 vtu"},
 	} {
 		o := provisiontest.Scene(nodes...)

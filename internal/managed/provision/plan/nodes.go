@@ -84,7 +84,7 @@ func (p *planner) planMembership() bool {
 			return true
 		}
 		if n.staysStalled() && !slices.Contains(p.o.Service.Voters, n.NodeID) {
-			p.add(nodeStep(StepRetire, n, "Replaced", "it stores no new entries"))
+			p.add(nodeStep(StepRetire, n, "Replaced", "it stores no new transactions"))
 			return true
 		}
 	}

@@ -90,7 +90,7 @@ func TestFilesBeyondTheRecoveredLedgerStay(t *testing.T) {
 			kept = append(kept, filepath.Base(dir))
 		}
 		_, message, err := d.KeptDisks(ctx, "net-1", true)
-		named := strings.Contains(message, "continues from "+c.last.String()+", and node 0 has signed entries up to "+tip.String())
+		named := strings.Contains(message, "continues from "+c.last.String()+", and node 0 has signed transactions up to "+tip.String())
 		if err != nil || strings.Join(kept, "") != c.want || named != (c.want != "") {
 			t.Errorf("%s: got the nodes %v, %q and %v, want the nodes %q with their ranges", name, kept, message, err, c.want)
 		}

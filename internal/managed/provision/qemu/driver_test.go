@@ -146,7 +146,7 @@ func TestSpareGetsTheEarlierLedgerFilesOfAStoppedMachine(t *testing.T) {
 	}
 	r.spec.Join.History.Before = 5
 	_, err := r.Start(t.Context(), r.spec)
-	wantError(t, err, "no ledger file before entry 5")
+	wantError(t, err, "no ledger file before transaction 5")
 	if all := r.nodes(); len(all) != 2 || all[0].Lent != 2 {
 		t.Errorf("got %+v, want two attempts with the first disk", all)
 	}

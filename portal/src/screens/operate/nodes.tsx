@@ -54,12 +54,13 @@ function Replace({ n, s }: { n: api.Network; s: api.NodeStatus }) {
         <>
           <p>
             A new node joins and copies the ledger. Then node {s.ordinal} retires. Its files are deleted once the other
-            nodes have all its entries. {s.role === 'Primary' && 'It is the primary, so another node becomes primary.'}
+            nodes have all its transactions.{' '}
+            {s.role === 'Primary' && 'It is the primary, so another node becomes primary.'}
           </p>
           {onlyCopy && (
             <Notice tone="attention">
-              This node has the only copy of some entries, and the other nodes have failed to fetch them. Once it has
-              retired, nobody can read these entries until another node has them. Look at the nodes’ logs first.
+              This node has the only copy of some transactions, and the other nodes have failed to fetch them. Once it
+              has retired, nobody can read them until another node has them. Look at the nodes’ logs first.
             </Notice>
           )}
         </>
