@@ -1,3 +1,10 @@
+{{- /* CEL: whether an update keeps all that can make the operator or Kubernetes delete a claim. */ -}}
+{{- define "synod.keepsRecords" -}}
+object.metadata.?ownerReferences == oldObject.metadata.?ownerReferences &&
+[[object, oldObject], [oldObject, object]].all(pair, ['labels', 'annotations'].all(part,
+  pair[0].metadata[?part].orValue({}).all(key,
+    !key.startsWith('managed.synod/') || pair[0].metadata[part][?key] == pair[1].metadata[?part][?key])))
+{{- end -}}
 {{- if not (include "synod.isSeat" .) -}}
 {{- $labels := include "synod.labels" (list . "operator") -}}
 # The policies that protect data stay when the chart is removed, as the networks do.
@@ -54,8 +61,8 @@ spec:
       messageExpression: "'the network ' + params.metadata.name + ' in this namespace is protected from deletion: set its spec.deleteProtection to false first'"
       reason: Forbidden
 ---
-# Refuses to delete the disks of a protected network's nodes. The operator deletes a disk only when its ledger is
-# stored elsewhere. Retained disks belong to no node, and are the user's to delete.
+# Refuses to delete the disks of a protected network's nodes, or to change the records by which the operator would. The
+# operator deletes a disk only when its ledger is stored elsewhere. Retained disks belong to no node, and are the user's to delete.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -75,9 +82,12 @@ spec:
     resourceRules:
       - apiGroups: [""]
         apiVersions: [v1]
-        operations: [DELETE]
-        resources: [persistentvolumeclaims]
+        operations: [DELETE, UPDATE]
+        resources: [persistentvolumeclaims, persistentvolumeclaims/status]
   matchConditions:
+    - name: may-lose-the-disk
+      expression: >-
+        request.operation == 'DELETE' || !({{ include "synod.keepsRecords" . | nindent 8 }})
     - name: not-the-operator
       expression: "request.userInfo.username != 'system:serviceaccount:{{ .Release.Namespace }}:{{ .Release.Name }}-operator'"
     {{- with .Values.namespaces }}
@@ -85,7 +95,7 @@ spec:
       expression: {{ printf "request.namespace in %s" (toJson .) | quote }}
     {{- end }}
   validations:
-    - expression: "oldObject.metadata.labels['managed.synod/network'] != params.metadata.name || !has(params.spec.deleteProtection) || !params.spec.deleteProtection"
+    - expression: "oldObject.metadata.?labels[?'managed.synod/network'].orValue('') != params.metadata.name || !has(params.spec.deleteProtection) || !params.spec.deleteProtection"
       messageExpression: "'this is a disk of the network ' + params.metadata.name + ', which is protected from deletion: set its spec.deleteProtection to false first'"
       reason: Forbidden
 {{- range list "namespace" "disk" }}
@@ -101,6 +111,42 @@ spec:
   paramRef: {selector: {}, parameterNotFoundAction: Allow}
   validationActions: [Deny]
 {{- end }}
+---
+# The operator deletes claims and their volumes by the claims' labels and annotations. So a change of these needs the
+# right to delete the claim.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: {{ .Release.Name }}-record-protection
+  labels: {{- $labels | nindent 4 }}
+  annotations: {{- include "synod.kept" $ | nindent 4 }}
+spec:
+  failurePolicy: Fail
+  matchConstraints:
+    objectSelector: # it selects a claim that has the label before or after the change
+      matchExpressions:
+        - {key: managed.synod/network, operator: Exists}
+    resourceRules:
+      - apiGroups: [""]
+        apiVersions: [v1]
+        operations: [UPDATE]
+        resources: [persistentvolumeclaims, persistentvolumeclaims/status]
+  validations:
+    - expression: >-
+        {{- include "synod.keepsRecords" . | nindent 8 }} ||
+        authorizer.group('').resource('persistentvolumeclaims').namespace(request.namespace).name(request.name).check('delete').allowed()
+      message: "this change could destroy the disk: you need the right to delete the claim to change its owners, or its labels and annotations that begin with managed.synod/"
+      reason: Forbidden
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: {{ .Release.Name }}-record-protection
+  labels: {{- $labels | nindent 4 }}
+  annotations: {{- include "synod.kept" $ | nindent 4 }}
+spec:
+  policyName: {{ .Release.Name }}-record-protection
+  validationActions: [Deny]
 ---
 # Refuses to delete or replace the keys of the operator member, also with their namespace. They can be the only way to a
 # network's recovery share, even after the network has gone and has left disks or backups.

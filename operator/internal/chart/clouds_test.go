@@ -13,7 +13,7 @@ func TestValuesAboutTheClusterReachBothComponents(t *testing.T) {
 	}{
 		{nil, map[string]int{
 			"runAsUser: 65532": 2, "--cluster-domain=cluster.local\n": 2, "--assigned-user": 0, "pull-secrets": 0,
-			"resources: [secrets]\n  verbs: [get, create, update]": 1, "sync-options: Prune=false,Delete=false": 14,
+			"resources: [secrets]\n  verbs: [get, create, update]": 1, "sync-options: Prune=false,Delete=false": 16,
 		}},
 		{values{"openShift": true}, map[string]int{"65532": 0, "runAsNonRoot: true": 2, "- --assigned-user\n": 1}},
 		{values{"clusterDomain": "corp.example", "proxy": values{"https": "http://proxy.test"}}, map[string]int{"--cluster-domain=corp.example\n": 2, ".svc,.corp.example,": 2}},

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	admissionv1 "k8s.io/api/admissionregistration/v1"
 	corev1 "k8s.io/api/core/v1"
 	rbacv1 "k8s.io/api/rbac/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -17,6 +18,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"synod/internal/lab/testkit"
+	"synod/operator/api/v1alpha1"
 	"synod/operator/internal/apiserver"
 )
 
@@ -124,10 +126,63 @@ func TestOperatorChangesOnlyTheReclaimPolicyOfVolumes(t *testing.T) {
 	becomes(t, "an administrator's change", "", merging(ctx, c, bound, `{"spec":{"claimRef":null}}`))
 }
 
+// With the first of these changes, the operator deletes a disk and its volume at once.
+func TestAChangeOfAClaimDestroysNoMoreThanItsDeletionCould(t *testing.T) {
+	c, ctx := server(t, "claims"), t.Context()
+	testkit.NoError(t, c.DeleteAllOf(ctx, &admissionv1.ValidatingAdmissionPolicyBinding{})) // they outlive the releases of other tests
+	createWith(t, c, "name: claims-record-protection", "claims", nil)
+	createWith(t, c, "name: claims-disk-protection", "claims", map[string]any{"namespaces": []any{"claims"}})
+	userWith := func(name string, verbs ...string) client.Client {
+		meta := metav1.ObjectMeta{Namespace: "claims", Name: name}
+		rule := rbacv1.PolicyRule{APIGroups: []string{""}, Resources: []string{"persistentvolumeclaims"}, Verbs: verbs}
+		testkit.NoError(t, c.Create(ctx, &rbacv1.Role{ObjectMeta: meta, Rules: []rbacv1.PolicyRule{rule}}))
+		testkit.NoError(t, c.Create(ctx, &rbacv1.RoleBinding{
+			ObjectMeta: meta, RoleRef: rbacv1.RoleRef{Kind: "Role", Name: name}, Subjects: []rbacv1.Subject{{Kind: "ServiceAccount", Namespace: "claims", Name: name}},
+		}))
+		config := apiserver.Start(t)
+		config.Impersonate.UserName = "system:serviceaccount:claims:" + name
+		return testkit.Must(client.New(config, client.Options{}))
+	}
+	resizer, owner, operator := userWith("resizer", "patch"), userWith("owner", "patch", "delete"), userWith("claims-operator", "patch", "delete")
+	claim := func(name string, labels map[string]string) *corev1.PersistentVolumeClaim {
+		made := &corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{Namespace: "claims", Name: name, Labels: labels}}
+		made.Spec.AccessModes = []corev1.PersistentVolumeAccessMode{corev1.ReadWriteOnce}
+		made.Spec.Resources.Requests = corev1.ResourceList{corev1.ResourceStorage: resource.MustParse("1Gi")}
+		testkit.NoError(t, c.Create(ctx, made))
+		return made
+	}
+	disk := func(network string) *corev1.PersistentVolumeClaim {
+		return claim(network+"-0", map[string]string{v1alpha1.LabelNetwork: network, v1alpha1.LabelOrdinal: "0"})
+	}
+	network := &unstructured.Unstructured{}
+	testkit.NoError(t, yaml.Unmarshal([]byte(`{apiVersion: managed.synod/v1alpha1, kind: Network, metadata: {namespace: claims, name: safe}, spec: {deleteProtection: true}}`), &network.Object))
+	testkit.NoError(t, c.Create(ctx, network))
+	plain, protected := disk("plain"), disk("safe")
+	const destroy = `{"metadata":{"labels":{"managed.synod/network":"any","managed.synod/retained":"true"},"annotations":{"managed.synod/delete":"true"}}}`
+	for _, patch := range []string{
+		destroy,
+		`{"metadata":{"labels":null}}`,
+		`{"metadata":{"labels":{"managed.synod/network":"another"}}}`,
+		`{"metadata":{"annotations":{"managed.synod/node":"{\"provisional\":true}"}}}`,
+		`{"metadata":{"ownerReferences":[{"apiVersion":"v1","kind":"Pod","name":"gone","uid":"1"}]}}`,
+	} {
+		becomes(t, patch, "the right to delete the claim", merging(ctx, resizer, plain, patch))
+		becomes(t, patch+", protected", "protected from deletion", merging(ctx, owner, protected, patch))
+		becomes(t, patch+", by its owner", "", merging(ctx, owner, plain, patch))
+		becomes(t, patch+", by the operator", "", merging(ctx, operator, protected, patch))
+		if t.Failed() {
+			return // each failure waits long
+		}
+	}
+	becomes(t, "another program's claim", "the right to delete the claim", merging(ctx, resizer, claim("database", nil), destroy))
+	becomes(t, "other records", "", merging(ctx, resizer, protected, `{"metadata":{"labels":{"team":"a"},"annotations":{"saved":"yes"}}}`))
+	becomes(t, "the deletion", "protected from deletion", func() error { return owner.Delete(ctx, protected, client.DryRunAll) })
+}
+
 func TestProtectionOutlivesTheChart(t *testing.T) {
 	kept, _, err := read(t).Manifests()
 	testkit.NoError(t, err)
-	for _, name := range []string{"protection", "namespace-protection", "disk-protection", "key-protection"} {
+	for _, name := range []string{"protection", "namespace-protection", "disk-protection", "record-protection", "key-protection"} {
 		for _, kind := range []string{"ValidatingAdmissionPolicy", "ValidatingAdmissionPolicyBinding"} {
 			if !strings.Contains(string(kept), "kind: "+kind+"\nmetadata:\n  name: synod-"+name+"\n") {
 				t.Errorf("the %s synod-%s goes with the chart", kind, name)
