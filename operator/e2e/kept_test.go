@@ -4,12 +4,15 @@ package e2e
 
 import (
 	"fmt"
+	"net/http"
 	"strings"
 	"testing"
+	"time"
 
 	"synod/e2e/harness"
 	"synod/internal/lab/testkit"
 	"synod/internal/lab/testkit/tier"
+	"synod/operator/api/v1alpha1"
 )
 
 // The guide's network loses the chart, and then its namespace. The manual's commands bring it back with its entries.
@@ -69,4 +72,34 @@ func indented(section string) (commands string) {
 		}
 	}
 	return commands
+}
+
+// A network with deletionPolicy Delete loses its claims, and comes back from its volumes. With DeleteNow, they go at once.
+func TestDeletedVolumesStayForDays(t *testing.T) {
+	tier.Search(t, "make kubernetes")
+	s := newFixture(t)
+	s.operator()
+	v := s.openAs("shop", v1alpha1.NetworkSpec{Nodes: 1, DeletionPolicy: v1alpha1.PolicyDelete}, s.newMember())
+	v.deposit("alice")
+	s.says("shop", "no schedule backs this network up")
+	previous := string(v.certificate())
+	lastDay := func() string { return "until " + time.Now().UTC().AddDate(0, 0, 7).Format(time.DateOnly) }
+	first := lastDay() // midnight may pass
+	s.kubectl("delete", "snet/shop")
+	s.wait("the volume stays for seven days", func() error {
+		out, err := s.plugin("disks", "list")
+		if !strings.Contains(out, first) && !strings.Contains(out, lastDay()) {
+			return fmt.Errorf("%s (%v)", out, err)
+		}
+		return nil
+	})
+	testkit.Must(s.plugin("disks", "claim", "shop"))
+	s.restore("shop", &v1alpha1.RestoreSource{Retained: "shop"})
+	v.reopened(previous)
+	v.must(http.MethodGet, "/app/account/alice", "")
+
+	volume := s.kubectl("get", "pvc", "--selector=!managed.synod/retained", "-o", "jsonpath={.items[0].spec.volumeName}")
+	s.kubectl("patch", "snet/shop", "--type=merge", "--patch", `{"spec":{"deletionPolicy":"DeleteNow"}}`)
+	s.kubectl("delete", "snet/shop")
+	s.kubectl("wait", "--for=delete", "pv/"+volume, "--timeout=3m")
 }

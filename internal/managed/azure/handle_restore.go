@@ -125,7 +125,7 @@ func (s *Server) restoreFrom(c *call, g model.Group, in api.RestoreRequest, from
 	if err := s.allowRestore(c, o); err != nil {
 		return err
 	}
-	ctx, input := c.r.Context(), model.RestoreInput{RestoreSource: from}
+	ctx, input := c.r.Context(), model.RestoreInput{RestoreSource: from, AcceptErased: in.AcceptErased}
 	n, err := s.Store.Network(ctx, c.id())
 	cond := model.Precondition{Match: n.ETag}
 	switch {

@@ -19,6 +19,7 @@ const (
 	ConditionUpgradeAvailable  = "UpgradeAvailable"
 	ConditionWaitingForMembers = "WaitingForMembers"
 	// ConditionBackupOffServer exists, and is False, while the store of a network's schedule is on the server's own disk.
+	// On Kubernetes, it is False while the network has no schedule.
 	ConditionBackupOffServer = "BackupOffServer"
 	// ConditionLogsExported exists only while the server exports nodes' log lines.
 	ConditionLogsExported = "LogsExported"

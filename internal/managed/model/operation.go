@@ -174,6 +174,8 @@ type RestoreInput struct {
 	RestoreSource
 	// InPlace: the backup replaces the data of an existing network.
 	InPlace bool `json:"inPlace,omitempty"`
+	// AcceptErased allows a restore for which there is a Status.RestoreWarning.
+	AcceptErased bool `json:"acceptErased,omitempty"`
 }
 
 // UpdateInput is the Input of KindUpdate. Operations of older releases have none.

@@ -1,6 +1,7 @@
 package provision
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"strings"
@@ -36,23 +37,54 @@ func (w *worker) observeErasure(ctx context.Context, o *plan.Observed) error {
 	return err
 }
 
-// tellIfHorizonMovesBack records model.StepHorizonBack. It comes before the restore replaces anything, so the user can still cancel.
-func (w *worker) tellIfHorizonMovesBack(ctx context.Context, s backupjob.Stage) {
-	networks, err := w.m.o.Store.Networks(ctx, model.Filter{})
-	if err != nil { // a restore must not fail for a warning
-		w.logError(ctx, "failed to find the network of the backup", err)
+// checkHorizon records model.StepHorizonBack if a restore undoes retention. It refuses such a restore unless the user has
+// accepted that. It comes before the restore replaces anything.
+func (w *worker) checkHorizon(ctx context.Context, s backupjob.Stage) error {
+	warning, err := w.restoreWarning(ctx, model.BackupRecord{Service: model.ServiceKey(s.Service), Seqno: s.Entries})
+	if err != nil || warning == "" {
+		return err
 	}
-	b := model.BackupRecord{Service: model.ServiceKey(s.Service), Seqno: s.Entries}
-	warning := w.net.Status.RestoreWarning(b)
-	for _, n := range networks {
-		if warning == "" && slices.Contains(n.Status.OwnServices(), b.Service) {
-			warning = n.Status.RestoreWarning(b)
-		}
+	if w.op == nil {
+		return errPreempted
 	}
-	if warning == "" {
-		return
+	var in model.RestoreInput
+	err = decodeInput(*w.op, &in)
+	if err != nil {
+		return err
+	}
+	if !in.AcceptErased && w.m.o.DeletedStatuses != nil {
+		return &model.Error{Code: model.CodeRestoreUndoesErasure, Message: warning + " Nothing was restored. " +
+			"To restore anyway, set acceptErased to true: in spec.restoreFrom of a new Network, or in spec.input of another Operation."}
 	}
 	w.recordStep(ctx, plan.Step{Kind: model.StepHorizonBack, Ordinal: -1}, model.OperationSucceeded, warning+" Deletions and votes after the backup are lost: repeat them")
+	return nil
+}
+
+// restoreWarning asks the network that a restore replaces, and the one that the backup is from. If that one is gone, it
+// asks its last status, and the networks that were restored from it.
+func (w *worker) restoreWarning(ctx context.Context, b model.BackupRecord) (string, error) {
+	networks, err := w.m.o.Store.Networks(ctx, model.Filter{})
+	if err != nil {
+		return "", err
+	}
+	warning := w.net.Status.RestoreWarning(b)
+	ofSuccessor := ""
+	for _, n := range networks {
+		if slices.Contains(n.Status.OwnServices(), b.Service) {
+			return cmp.Or(warning, n.Status.RestoreWarning(b)), nil
+		}
+		ofSuccessor = cmp.Or(ofSuccessor, n.Status.RestoreWarning(b))
+	}
+	var deleted []model.Status
+	if w.m.o.DeletedStatuses != nil {
+		deleted, err = w.m.o.DeletedStatuses(ctx)
+	}
+	for _, last := range deleted {
+		if slices.Contains(last.OwnServices(), b.Service) {
+			warning = cmp.Or(warning, last.RestoreWarning(b))
+		}
+	}
+	return cmp.Or(warning, ofSuccessor), err
 }
 
 // recordForks records up to where the ledgers of earlier services are part of the present one.

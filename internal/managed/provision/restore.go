@@ -42,11 +42,15 @@ func (w *worker) fetchBackup(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
+		s := backupjob.Stage{Operation: id, Service: disk.ServiceCertificate, Entries: uint64(disk.Last)}
 		err = w.net.CheckBackupCurve(disk.ServiceCertificate)
+		if err == nil {
+			err = w.checkHorizon(ctx, s)
+		}
 		if err != nil {
 			return err
 		}
-		return w.m.backups.PutStage(w.id, backupjob.Stage{Operation: id, Service: disk.ServiceCertificate})
+		return w.m.backups.PutStage(w.id, s)
 	}
 	var s backupjob.Stage
 	err := w.runAlongside(ctx, w.refreshStatus, func(ctx context.Context, _ func(func())) error {
@@ -59,11 +63,13 @@ func (w *worker) fetchBackup(ctx context.Context) error {
 		return err
 	}
 	err = cmp.Or(w.net.Desired.CheckBackupKind(s.LedgerType), w.net.CheckBackupCurve(s.Service))
+	if err == nil {
+		err = w.checkHorizon(ctx, s)
+	}
 	if err != nil {
 		w.m.backups.DropStage(ctx, w.id)
 		return err
 	}
-	w.tellIfHorizonMovesBack(ctx, s)
 	s.Operation = id
 	return w.m.backups.PutStage(w.id, s)
 }

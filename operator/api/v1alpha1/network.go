@@ -39,7 +39,7 @@ type Network struct {
 
 // NetworkSpec is the desired state of a network.
 //
-// +kubebuilder:validation:XValidation:rule="has(self.restoreFrom) == has(oldSelf.restoreFrom) && (!has(self.restoreFrom) || self.restoreFrom == oldSelf.restoreFrom)",message="restoreFrom is for new networks: to replace the data of this one, create an Operation of the kind restore"
+// +kubebuilder:validation:XValidation:rule="has(self.restoreFrom) == has(oldSelf.restoreFrom)",message="restoreFrom is for new networks: to replace the data of this one, create an Operation of the kind restore"
 // +kubebuilder:validation:XValidation:rule="!has(oldSelf.storage) || !has(oldSelf.storage.size) || has(self.storage) && has(self.storage.size) && quantity(string(self.storage.size)).compareTo(quantity(string(oldSelf.storage.size))) >= 0",message="disks cannot shrink"
 // +kubebuilder:validation:XValidation:rule="has(self.kind) == has(oldSelf.kind)",message="the kind of a network never changes: create another network"
 // +kubebuilder:validation:XValidation:rule="(has(self.ledger) && has(self.ledger.type) && self.ledger.type == 'Public') == (has(oldSelf.ledger) && has(oldSelf.ledger.type) && oldSelf.ledger.type == 'Public')",message="the type of a ledger never changes: create another network"
@@ -118,7 +118,8 @@ type NetworkSpec struct {
 
 	// +optional
 	Storage StorageSpec `json:"storage,omitempty"`
-	// Backup is where and how often the network is backed up. See ScheduledBackup for backups at
+	// Backup is where and how often the network is backed up. Without it, an operator with the store "default"
+	// makes a backup each day, and keeps seven. An empty value turns that off. See ScheduledBackup for backups at
 	// certain times.
 	// +optional
 	Backup *BackupPolicy `json:"backup,omitempty"`
@@ -147,8 +148,9 @@ type NetworkSpec struct {
 	Service ServiceSpec `json:"service,omitempty"`
 
 	// DeletionPolicy: with Retain, the disks stay when the network or its namespace is deleted, and a new
-	// network can be recovered from them (restoreFrom.retained). With Delete, they are removed.
-	// +kubebuilder:validation:Enum=Retain;Delete
+	// network can be recovered from them (restoreFrom.retained). With Delete, their claims are removed, and
+	// their volumes seven days later. With DeleteNow, both are removed at once.
+	// +kubebuilder:validation:Enum=Retain;Delete;DeleteNow
 	// +kubebuilder:default=Retain
 	// +optional
 	DeletionPolicy string `json:"deletionPolicy,omitempty"`
@@ -156,6 +158,12 @@ type NetworkSpec struct {
 	// +optional
 	DeleteProtection bool `json:"deleteProtection,omitempty"`
 }
+
+// Values of NetworkSpec.DeletionPolicy that give the disks up.
+const (
+	PolicyDelete    = "Delete"
+	PolicyDeleteNow = "DeleteNow"
+)
 
 // Member is one of the first members.
 type Member struct {
@@ -224,6 +232,7 @@ type BackupTarget struct {
 //
 // +kubebuilder:validation:XValidation:rule="(has(self.backup) ? 1 : 0) + (has(self.share) ? 1 : 0) + (has(self.retained) ? 1 : 0) == 1",message="name one of backup (a Backup in this namespace), target and share (a directory of a backup store), and retained (a deleted network whose disks are in this namespace)"
 // +kubebuilder:validation:XValidation:rule="!has(self.retained) || !has(self.target)",message="target is for share: the disks of a deleted network have no address"
+// +kubebuilder:validation:XValidation:rule="(has(self.backup) ? has(oldSelf.backup) && self.backup == oldSelf.backup : !has(oldSelf.backup)) && (has(self.target) ? has(oldSelf.target) && self.target == oldSelf.target : !has(oldSelf.target)) && (has(self.share) ? has(oldSelf.share) && self.share == oldSelf.share : !has(oldSelf.share)) && (has(self.retained) ? has(oldSelf.retained) && self.retained == oldSelf.retained : !has(oldSelf.retained))",message="restoreFrom is for new networks: to replace the data of this one, create an Operation of the kind restore"
 type RestoreSource struct {
 	// Backup is the name of a Backup in the same namespace.
 	// +optional
@@ -239,6 +248,10 @@ type RestoreSource struct {
 	// +kubebuilder:validation:MaxLength=40
 	// +optional
 	Retained string `json:"retained,omitempty"`
+	// AcceptErased allows a restore that brings erased data back, or ends the members' retention. You can set it
+	// after the operator has refused the restore.
+	// +optional
+	AcceptErased bool `json:"acceptErased,omitempty"`
 }
 
 // PodSpec has the parts of the nodes' pods that users choose.

@@ -71,7 +71,7 @@ func TestInvalidResourcesAreRefused(t *testing.T) {
 			{"1bank", "", "begins with a letter"},
 			{"bank-primary", "", "cannot end with -primary"},
 			{"strategy", "upgradeStrategy: Maybe", `supported values: "Supervised", "Unsupervised"`},
-			{"policy", "deletionPolicy: Recycle", `supported values: "Retain", "Delete"`},
+			{"policy", "deletionPolicy: Recycle", `supported values: "Retain", "Delete", "DeleteNow"`},
 			{"reboot", "afterReboot: Never", `supported values: "Keepers", "SealedResume", "People"`},
 			{"days", "certificateDays: 366", "should be less than or equal to 365"},
 			{"store", "backup: {uri: 'store:offsite', every: 24h, keep: 7}", ""},
@@ -149,6 +149,12 @@ func TestForbiddenChangesAreRefused(t *testing.T) {
 			{"larger disks", strings.ReplaceAll(constitution, "1Gi", "2Gi"), ""},
 			{"smaller disks", strings.ReplaceAll(constitution, "1Gi", "1023Mi"), "disks cannot shrink"},
 			{"restore", constitution + ", restoreFrom: {backup: monday}", "create an Operation of the kind restore"},
+		}},
+		{"Network", "restoreFrom: {target: {uri: 'store:a'}, share: one}", nil, []change{
+			{"accepts erased data", "restoreFrom: {target: {uri: 'store:a'}, share: one, acceptErased: true}", ""},
+			{"another backup", "restoreFrom: {target: {uri: 'store:a'}, share: two}", "create an Operation of the kind restore"},
+			{"another store", "restoreFrom: {share: one}", "create an Operation of the kind restore"},
+			{"disks", "restoreFrom: {retained: one}", "create an Operation of the kind restore"},
 		}},
 		{"Network", "nodes: 3", served, []change{ // the operator leaves out empty values, and the user applies the file again
 			{"empty values", "constitution: '', members: []", ""},

@@ -99,7 +99,8 @@ spec:
                 type: string
               backup:
                 description: |-
-                  Backup is where and how often the network is backed up. See ScheduledBackup for backups at
+                  Backup is where and how often the network is backed up. Without it, an operator with the store "default"
+                  makes a backup each day, and keeps seven. An empty value turns that off. See ScheduledBackup for backups at
                   certain times.
                 properties:
                   continuous:
@@ -188,10 +189,12 @@ spec:
                 default: Retain
                 description: |-
                   DeletionPolicy: with Retain, the disks stay when the network or its namespace is deleted, and a new
-                  network can be recovered from them (restoreFrom.retained). With Delete, they are removed.
+                  network can be recovered from them (restoreFrom.retained). With Delete, their claims are removed, and
+                  their volumes seven days later. With DeleteNow, both are removed at once.
                 enum:
                 - Retain
                 - Delete
+                - DeleteNow
                 type: string
               kind:
                 description: |-
@@ -1368,6 +1371,11 @@ spec:
                   RestoreFrom creates the network from a backup, or from the disks of a deleted network. It has no
                   effect on an existing network.
                 properties:
+                  acceptErased:
+                    description: |-
+                      AcceptErased allows a restore that brings erased data back, or ends the members' retention. You can set it
+                      after the operator has refused the restore.
+                    type: boolean
                   backup:
                     description: Backup is the name of a Backup in the same namespace.
                     type: string
@@ -1429,6 +1437,14 @@ spec:
                 - message: 'target is for share: the disks of a deleted network have
                     no address'
                   rule: '!has(self.retained) || !has(self.target)'
+                - message: 'restoreFrom is for new networks: to replace the data of
+                    this one, create an Operation of the kind restore'
+                  rule: '(has(self.backup) ? has(oldSelf.backup) && self.backup ==
+                    oldSelf.backup : !has(oldSelf.backup)) && (has(self.target) ?
+                    has(oldSelf.target) && self.target == oldSelf.target : !has(oldSelf.target))
+                    && (has(self.share) ? has(oldSelf.share) && self.share == oldSelf.share
+                    : !has(oldSelf.share)) && (has(self.retained) ? has(oldSelf.retained)
+                    && self.retained == oldSelf.retained : !has(oldSelf.retained))'
               running:
                 default: true
                 description: 'Running: false stops all nodes and keeps their disks.'
@@ -1517,8 +1533,7 @@ spec:
             x-kubernetes-validations:
             - message: 'restoreFrom is for new networks: to replace the data of this
                 one, create an Operation of the kind restore'
-              rule: has(self.restoreFrom) == has(oldSelf.restoreFrom) && (!has(self.restoreFrom)
-                || self.restoreFrom == oldSelf.restoreFrom)
+              rule: has(self.restoreFrom) == has(oldSelf.restoreFrom)
             - message: disks cannot shrink
               rule: '!has(oldSelf.storage) || !has(oldSelf.storage.size) || has(self.storage)
                 && has(self.storage.size) && quantity(string(self.storage.size)).compareTo(quantity(string(oldSelf.storage.size)))

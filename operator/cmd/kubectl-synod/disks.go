@@ -38,6 +38,8 @@ func (d keptDisk) state() string {
 	switch {
 	case d.claim != nil:
 		return "claimed"
+	case !volumes.Expiry(d.volume).IsZero():
+		return "until " + volumes.Expiry(d.volume).UTC().Format(time.RFC3339)
 	case volumes.LacksClaim(d.volume):
 		return "no claim"
 	}
@@ -48,9 +50,9 @@ func newDisks(p *session) *cobra.Command {
 	c := &cobra.Command{
 		Use: "disks", Short: "List, claim and delete the disks that no node uses",
 		Long: `The disks of a network stay when the network, its claims or its namespace are
-deleted, unless spec.deletionPolicy is Delete. These commands work without the
-operator. A disk without a claim needs the rights to list and patch
-PersistentVolumes.`,
+deleted. With spec.deletionPolicy Delete, they stay for seven days, unless you
+claim them. These commands work without the operator. A disk without a claim
+needs the rights to list and patch PersistentVolumes.`,
 		Args: args(0, 0), RunE: func(c *cobra.Command, _ []string) error { return c.Help() },
 	}
 	c.AddCommand(newDisksList(p), newDisksClaim(p), newDisksDelete(p))

@@ -244,6 +244,11 @@ func advice(n *v1alpha1.Network, c model.Condition) []string {
 		return []string{"To renew them now:", "kubectl synod renew " + of}
 	case model.ConditionBackupRecent:
 		return []string{"To make one now:", "kubectl synod backup " + of}
+	case model.ConditionBackupOffServer:
+		return []string{
+			"To back it up each day, put the access-key and secret-key of a bucket into a Secret, and run:",
+			change(`"backup":{"uri":"s3://BUCKET/PREFIX?region=REGION","credentials":{"name":"SECRET"},"every":"24h","keep":7}`),
+		}
 	case model.ConditionUpgradeAvailable:
 		return []string{"To upgrade, name the release:", change(`"release":"RELEASE"`)}
 	}

@@ -6,13 +6,17 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"net"
 	"net/url"
 	"os"
 	"path/filepath"
+	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/spf13/cobra"
 
+	"synod"
 	"synod/internal/base/progress"
 	"synod/internal/crypto/trusted"
 	"synod/internal/managed/backup"
@@ -20,8 +24,10 @@ import (
 	"synod/internal/managed/backup/nodefiles"
 	"synod/internal/managed/provision/backupjob"
 	"synod/internal/managed/provision/driver"
+	"synod/internal/store/ledger"
 	"synod/internal/store/takeover"
 	"synod/internal/store/wholefile"
+	"synod/operator/internal/handover"
 	"synod/operator/internal/pods"
 )
 
@@ -70,7 +76,40 @@ func newDiskCommands() []*cobra.Command {
 			RunE: func(_ *cobra.Command, args []string) error { return findMark(args[0]) },
 		},
 		newFetchCommand(),
+		{
+			Use: pods.CommandReceive + " KEY FILE SIZE", Short: "Store a file that the operator sends", Args: cobra.ExactArgs(3), Hidden: true,
+			RunE: func(cmd *cobra.Command, args []string) error {
+				return receive(logProgress(cmd), args[0], args[1], args[2])
+			},
+		},
 	}
+}
+
+// receive ends by itself if the operator has ended before it has sent the file.
+func receive(ctx context.Context, keyFile, file, sizeText string) error {
+	size, err := strconv.ParseInt(sizeText, 10, 64)
+	if err != nil {
+		return err
+	}
+	key, err := os.ReadFile(filepath.Clean(keyFile))
+	if err != nil {
+		return err
+	}
+	err = wholefile.MkdirAll(filepath.Dir(file), 0o700)
+	if err != nil {
+		return err
+	}
+	ctx, cancel := progress.Watch(ctx, pods.HandoverStalled)
+	defer cancel()
+	l, err := new(net.ListenConfig).Listen(ctx, "tcp", ":"+strconv.Itoa(pods.HandoverPort))
+	if err != nil {
+		return err
+	}
+	err = handover.Receive(ctx, l, key, file, size)
+	if err != nil {
+		return cmp.Or(context.Cause(ctx), err)
+	}
+	return nil
 }
 
 func newFetchCommand() *cobra.Command {
@@ -146,21 +185,42 @@ func openTarget(target string) (backupstore.Store, error) {
 // reach writes how far the ledger on a disk goes, and whose it is.
 func reach(ctx context.Context, disk, out string, service bool) error {
 	// A ledger that cannot be read must not count as missing: another one would be used.
-	if _, err := os.ReadDir(filepath.Join(disk, pods.LedgerDir)); err != nil && !errors.Is(err, os.ErrNotExist) {
+	dir := filepath.Join(disk, pods.LedgerDir)
+	files, err := os.ReadDir(dir)
+	if err != nil && !errors.Is(err, os.ErrNotExist) {
 		return err
 	}
-	dir := filepath.Join(disk, pods.LedgerDir)
 	r := pods.Reach{Tip: nodefiles.Tip(ctx, dir), First: nodefiles.First(dir), Gap: nodefiles.HasGap(dir), Signer: takeover.LastSigner(dir), Damaged: nodefiles.Damaged(ctx, dir)}
+	// A node that catches up from a snapshot moves its earlier files into such a directory.
+	r.Gap = r.Gap || slices.ContainsFunc(files, func(f os.DirEntry) bool { return strings.HasPrefix(f.Name(), ledger.BeforePrefix) })
+	r.Missing = firstMissing(disk, r.First)
+	r.Damaged = r.Damaged || r.Missing != 0
 	if service {
 		r.Service = nodefiles.OpenService(ctx, dir)
 	}
-	_, err := os.Stat(filepath.Join(disk, pods.SealedDir, pods.SealedService))
+	_, err = os.Stat(filepath.Join(disk, pods.SealedDir, pods.SealedService))
 	r.Sealed = err == nil
 	text, err := json.Marshal(r)
 	if err != nil {
 		return err
 	}
 	return wholefile.Output(out, text, 0o600)
+}
+
+// firstMissing returns pods.Reach.Missing for a disk whose ledger has no gap from the entry first on.
+func firstMissing(disk string, first synod.SeqNo) synod.SeqNo {
+	snapshot, _ := takeover.NewestSnapshot(filepath.Join(disk, pods.SnapshotsDir)) // without one, a recovery begins with entry 1
+	next := snapshot.SeqNo + 1
+	if first <= next {
+		return 0
+	}
+	chunks, _, _ := ledger.List(filepath.Join(disk, pods.LedgerDir)) // without the list, the gap counts from the snapshot on
+	for _, c := range chunks {
+		if c.First <= next {
+			next = max(next, c.Last+1)
+		}
+	}
+	return next
 }
 
 // withKeys adds the keys of a backup store to its address.

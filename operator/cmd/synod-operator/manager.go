@@ -73,6 +73,9 @@ type flags struct {
 	nodeMetrics               bool
 }
 
+// copies returns the directory for temporary copies of backups and snapshots.
+func (f flags) copies() string { return filepath.Join(f.scratch, "backups") }
+
 func newManager() *cobra.Command {
 	var f flags
 	c := &cobra.Command{
@@ -145,7 +148,7 @@ func runManager(ctx context.Context, f flags, log *slog.Logger) error {
 			m.GetEventRecorder(lease).Eventf(pod, nil, corev1.EventTypeWarning, "AnotherOperator", "Start", "%s", why)
 		}
 	}
-	store, err := resources.New(ctx, m, resources.Options{Log: log})
+	store, err := resources.New(ctx, m, resources.Options{Log: log, HasDefaultStore: settings.Backup.Stores["default"] != ""})
 	if err != nil {
 		return err
 	}
@@ -164,7 +167,7 @@ func runManager(ctx context.Context, f flags, log *slog.Logger) error {
 	if err != nil {
 		return err
 	}
-	scratch := filepath.Join(f.scratch, "backups")
+	scratch := f.copies()
 	if err := wholefile.MkdirAll(scratch, 0o700); err != nil {
 		return fmt.Errorf("--scratch: %w", err)
 	}
@@ -175,6 +178,7 @@ func runManager(ctx context.Context, f flags, log *slog.Logger) error {
 	networks, err := provision.New(provision.Options{
 		Store: store, Driver: nodes, Endpoints: nodes.Endpoints(), Operator: operator, Releases: store.Releases(), Log: log,
 		Key: resources.Key, Stores: stores, Scratch: scratch, Owners: store.Owners(self.namespace), Entra: entra,
+		DeletedStatuses: store.DeletedStatuses, HasSchedule: store.HasSchedule,
 	})
 	if err != nil {
 		return err
@@ -253,10 +257,10 @@ func newDriver(ctx context.Context, m manager.Manager, cluster kubernetes.Interf
 			namespace, _, _ := strings.Cut(network, "/")
 			return backup.PresignBackup(ctx, resources.StoreIn(store, namespace), share, presignedFor)
 		},
-		Image: self.image, Namespace: self.namespace, Namespaces: f.namespaces, Labels: self.labels, Proxy: transport.ProxyEnvironment(),
+		Scratch: f.copies(), Image: self.image, Namespace: self.namespace, Namespaces: f.namespaces, Labels: self.labels, Proxy: transport.ProxyEnvironment(),
 		ClusterDomain: f.clusterDomain, AssignedUser: f.assignedUser, PullSecrets: f.pullSecrets, CopyPullSecrets: f.copyPullSecrets,
 	})
-	err := d.AddController(m)
+	err := d.AddControllers(m)
 	if err != nil {
 		return nil, fmt.Errorf("controller of volumes: %w", err)
 	}

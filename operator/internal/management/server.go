@@ -99,7 +99,7 @@ func Run(ctx context.Context, o Options, started func(*armclient.Info) error) er
 		config.PublicURL = cmp.Or(config.PublicURL, fmt.Sprintf("https://%s.svc:%d", short, o.Port))
 	}
 	config.PublicURL = strings.TrimSuffix(config.PublicURL, ":443")
-	store, err := resources.New(ctx, o.Cluster, resources.Options{Log: o.Logger})
+	store, err := resources.New(ctx, o.Cluster, resources.Options{Log: o.Logger, HasDefaultStore: config.Backup.Stores["default"] != ""})
 	if err != nil {
 		return err
 	}
@@ -132,7 +132,7 @@ func Run(ctx context.Context, o Options, started func(*armclient.Info) error) er
 	s, err := server.New(server.Options{
 		Data: o.Data, Config: config, Version: o.Version, Log: o.Log, PortalFiles: o.PortalFiles,
 		Networks: &server.Networks{
-			Store: networks, Freshness: lease.freshness, Releases: store.Releases(), Stores: given,
+			Store: networks, Freshness: lease.freshness, Releases: store.Releases(), Stores: given, BackupPolicy: store.DefaultBackup(),
 			Accounts: func(own *model.Store) azure.AccountStore {
 				networks.own = own
 				return &groups{AccountStore: own, own: own, networks: store, namespaces: o.Cluster.GetClient()}

@@ -49,7 +49,7 @@ func (d *Driver) KeepSetAside(ctx context.Context, network string) error {
 // drop deletes the disks whose label has the UID of a network.
 func (d *Driver) drop(ctx context.Context, k key, label string) error {
 	return d.eachLabeled(ctx, k, label, func(ctx context.Context, _ *v1alpha1.Network, c *corev1.PersistentVolumeClaim) error {
-		return d.discard(ctx, c)
+		return d.giveUp(ctx, k, c)
 	})
 }
 

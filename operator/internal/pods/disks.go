@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"path"
 	"slices"
 	"strings"
 	"time"
@@ -32,6 +33,8 @@ const (
 	// CommandFetch has the arguments TARGET SHARE TO. TARGET is an address, whose keys are in AccessKey and
 	// SecretKey, or a file with presigned addresses.
 	CommandFetch = "fetch"
+	// CommandReceive has the arguments KEY FILE SIZE: see package handover.
+	CommandReceive = "receive"
 	// ServiceKey is a flag of CommandFetch: the fingerprint of the service that must have signed the backup.
 	ServiceKey = "--service-key"
 	// Service is a flag of CommandReach: read the service's certificate too.
@@ -53,9 +56,12 @@ type Reach struct {
 	First   synod.SeqNo `json:"first,omitempty"`   // of nodefiles.First
 	Service string      `json:"service,omitempty"` // of nodefiles.OpenService
 	Signer  string      `json:"signer,omitempty"`  // of takeover.LastSigner
-	Damaged bool        `json:"damaged,omitempty"` // of nodefiles.Damaged
-	Gap     bool        `json:"gap,omitempty"`     // of nodefiles.HasGap
+	Damaged bool        `json:"damaged,omitempty"` // of nodefiles.Damaged, or Missing is set
+	Gap     bool        `json:"gap,omitempty"`     // the disk has ledger files before First
 	Sealed  bool        `json:"sealed,omitempty"`
+	// Missing is the first entry after the newest snapshot that the ledger lacks, if it has later ones. A recovery from
+	// this disk cannot get beyond it.
+	Missing synod.SeqNo `json:"missing,omitempty"`
 }
 
 // Directories and files of a node's disk.
@@ -170,6 +176,8 @@ func (f *files) describe() string {
 	switch {
 	case f.Share != "":
 		return "fetching backup " + f.Share
+	case f.Snapshot != "":
+		return "receiving the snapshot " + f.Snapshot
 	case f.Disk != "":
 		return "copying the ledger on the disk " + f.Disk
 	case f.Before != 0:
@@ -203,6 +211,11 @@ func (d *Driver) task(k key, n *v1alpha1.Network, node *disk, name string, args 
 // filesPod returns the pod that copies files to the disk of a new node.
 func (d *Driver) filesPod(k key, n *v1alpha1.Network, node *disk) *corev1.Pod {
 	f := node.Files
+	if f.Snapshot != "" {
+		p := d.task(k, n, node, taskFiles, CommandReceive, f.Target, path.Join(dataDir, SnapshotsDir, f.Snapshot), fmt.Sprint(f.SizeBytes))
+		mountConfig(p, p.Name)
+		return p
+	}
 	if f.Share != "" {
 		p := d.task(k, n, node, taskFiles, CommandFetch, f.Target, f.Share, dataDir)
 		c := &p.Spec.Containers[0]
@@ -348,7 +361,7 @@ func (d *Driver) Retained(ctx context.Context, network, deleted string) (driver.
 	if best.reach.Service == "" {
 		return driver.RetainedDisk{}, fmt.Errorf("disk %s: the ledger does not say which service it belongs to: %w", best.disk.claim.Name, driver.ErrNoLedger)
 	}
-	return driver.RetainedDisk{Name: best.disk.claim.Name, ServiceCertificate: best.reach.Service}, nil
+	return driver.RetainedDisk{Name: best.disk.claim.Name, ServiceCertificate: best.reach.Service, Last: best.reach.Tip.SeqNo}, nil
 }
 
 // furthest reads disks, and returns the one from which a service has to be recovered, and those that may
@@ -375,6 +388,7 @@ func (d *Driver) furthest(ctx context.Context, k key, resource *v1alpha1.Network
 	if best < 0 {
 		return nil, nil, driver.ErrNoLedger
 	}
+	best = avoidGap(readers, reaches, best)
 	if wasUnread(readers[best].disk.claim) {
 		driver.KeepLater(tips, best, keep)
 	}
@@ -384,6 +398,27 @@ func (d *Driver) furthest(ctx context.Context, k key, resource *v1alpha1.Network
 		}
 	}
 	return &readers[best], unread, checkLatest(&readers[best], readers)
+}
+
+// avoidGap returns another disk than best if a gap would end the recovery from best before that disk does. No pod can
+// fill the gap, because the disks may be in several zones. But each commit is on a majority of the disks, so another
+// one has it too. best counts as damaged, so all disks are kept.
+func avoidGap(readers []reader, reaches []nodefiles.Reach, best int) int {
+	missing := readers[best].reach.Missing
+	if missing == 0 {
+		return best
+	}
+	withoutGap := make([]nodefiles.Reach, len(readers))
+	for i, r := range readers {
+		if r.reach.Missing == 0 {
+			withoutGap[i] = reaches[i]
+		}
+	}
+	other, _ := nodefiles.FurthestTip(withoutGap)
+	if other < 0 || reaches[other].Tip.SeqNo+1 < missing {
+		return best
+	}
+	return other
 }
 
 // readDisks runs a reader on each disk, and removes the readers' pods.

@@ -7,7 +7,7 @@
 //	                               annotation, because the disk outlives the pod
 //	ConfigMap bank-0               the node's configuration, and the files that it names
 //	Pod bank-0                     the node
-//	Pod bank-0-files               copies a ledger or a backup to the disk, before the node starts
+//	Pod bank-0-files               copies a ledger, a backup or a snapshot to the disk, before the node starts
 //	Pod bank-0-reach               reads how far the ledger on the disk goes
 //	Pod bank-check-write, -read    with a runtime class: check that the disk bank-check keeps a file
 //	Service bank                   all voters that serve clients
@@ -26,12 +26,13 @@
 //   - A node counts as running until Kubernetes reports the end of its process, also on a machine
 //     that cannot be reached. Otherwise, two services could continue the same ledger.
 //   - A disk that a recovery could not read is deleted only with its network, by deletionPolicy.
-//   - A node's volume outlives its claim, unless the driver deletes the claim, or deletionPolicy is Delete.
+//   - A node's volume outlives its claim, unless the driver has replaced the node, or deletionPolicy is DeleteNow.
+//     With Delete, it does so for seven days.
 //   - An object without the label of the network is never changed or deleted, whatever its name. The volume
 //     of a node's claim gets that label.
 //   - The Services work while no operator runs: they select pods by labels.
-//   - Everything that the driver writes is public, except copies of pull secrets. The nodes' keys never
-//     leave their processes.
+//   - Everything that the driver writes is public, except copies of pull secrets, and the ConfigMap of a pod
+//     that gets files. The nodes' keys never leave their processes.
 //
 // The driver trusts the cluster's network with one thing: the first response of a new service's first
 // node, from which it learns the service's certificate. All later connections are checked with it.
@@ -42,11 +43,11 @@
 // What it is not: it does not decide which nodes should run (package provision does), and does not
 // store networks (package resources does).
 //
-// Goroutines: that of the controller of volumes. Several may use a Driver, one for each network.
+// Goroutines: those of the controllers of volumes. Several may use a Driver, one for each network.
 //
 // Reading order: driver.go, record.go, nodes.go, waiting.go, end.go, start.go, pod.go, config.go,
 // stop.go, disks.go, shared.go, own.go, endpoints.go, ask.go, explain.go, reports.go, releases.go,
-// machines.go, durable.go, initdata.go, autoscalers.go, pull.go, aside.go, kept.go, found.go, volumes.go.
+// machines.go, durable.go, initdata.go, autoscalers.go, pull.go, aside.go, kept.go, found.go, volumes.go, snapshot.go.
 //
 // The markers are the permissions that the driver needs in all namespaces with networks.
 //

@@ -46,6 +46,8 @@ type Options struct {
 
 	// Image is the operator's own image. Its binary works on disks: see disks.go.
 	Image string
+	// Scratch is a directory for temporary copies of snapshots.
+	Scratch string
 	// Proxy has the operator's variables about proxies, as NAME=VALUE. Nodes get them too, and pods
 	// that fetch a backup.
 	Proxy []string

@@ -167,7 +167,7 @@ func (d *Driver) KeptDisks(ctx context.Context, network string, startedEmpty boo
 	add(model.ReasonUnclaimed, unclaimed, "the volumes %[1]s have lost their claims, for example with their namespace. They may have committed transactions that this network lacks. "+
 		"To continue from them, run kubectl synod disks claim %[2]s -n "+k.namespace+", and create a Network with spec.restoreFrom.retained: %[2]s.")
 	add(model.ReasonStartedEmpty, earlier, "this network has started empty, with a new identity. The data of a deleted network with this name is still on the disks %[1]s. "+
-		"To continue from them, create a Network with another name and spec.restoreFrom.retained: %[2]s. For the same name, first delete this one, with spec.deletionPolicy: Delete.")
+		"To continue from them, create a Network with another name and spec.restoreFrom.retained: %[2]s. For the same name, first delete this one, with spec.deletionPolicy: DeleteNow.")
 	add(model.ReasonNotRead, unread, "the service has continued without the whole ledgers of the disks %[1]s. They may have committed transactions that the service lacks. "+
 		strings.Join(ranges, "")+"To look at their data when their machines are back, create a Network with another name and spec.restoreFrom.retained: %[2]s.")
 	return reason, strings.Join(parts, "; "), nil

@@ -188,3 +188,24 @@ func TestARestoredDiskThatNoRecoveryHasReadStays(t *testing.T) {
 	b.wantDisks(nil, "bank-0")
 	b.wantKept(false, model.ReasonNotRead, "The only copy may be on bank-0")
 }
+
+func TestRecoveryAvoidsADiskWithAGapAndKeepsIt(t *testing.T) {
+	const withGap = `{"tip":"2.90","first":60,"gap":true,"damaged":true,"missing":41}`
+	for other, want := range map[string]int{`{"tip":"2.80","first":1}`: 1, `{"tip":"2.30","first":1}`: 0} {
+		b := newBench(t)
+		for i := range 2 {
+			b.start(spec(driver.KindJoin))
+			testkit.NoError(t, b.Stop(t.Context(), "money/bank", i, true))
+		}
+		synctest.Test(t, func(t *testing.T) {
+			b.t = t
+			b.respond(map[string]string{"bank-0-reach": withGap, "bank-1-reach": other})
+			got := testkit.Must(b.Furthest(t.Context(), "money/bank"))
+			if got.Ordinal != want {
+				t.Errorf("beside %s: got the disk of node %d, want %d", other, got.Ordinal, want)
+			}
+		})
+		b.t = t
+		b.wantDisks(errors.Join(b.Stop(t.Context(), "money/bank", 0, false), b.Stop(t.Context(), "money/bank", 1, false)), "bank-0 bank-1")
+	}
+}

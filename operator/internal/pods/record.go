@@ -66,7 +66,7 @@ func (r *record) unknown() bool {
 }
 
 // files names what a new node needs on its disk: files of another node, of a deleted network or of a
-// backup.
+// backup, or a snapshot.
 type files struct {
 	Node   int    `json:"node"`
 	Before uint64 `json:"before,omitempty"` // only the ledger files before this entry
@@ -81,8 +81,11 @@ type files struct {
 	// presigned addresses.
 	Store   string    `json:"store,omitempty"`
 	RenewAt time.Time `json:"renewAt,omitzero"`
+	// Snapshot and SizeBytes describe the file that the operator sends.
+	Snapshot  string `json:"snapshot,omitempty"`
+	SizeBytes int64  `json:"sizeBytes,omitempty"`
 
-	list []byte // of Presign, if the keys stay with the operator
+	list []byte // the content of Target, if that is a file: presigned addresses, or the key of a handover
 }
 
 // end is the end of a node.

@@ -5,6 +5,8 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"os"
+	"path"
 	"strconv"
 	"time"
 
@@ -84,6 +86,18 @@ func (d *Driver) Start(ctx context.Context, spec driver.NodeSpec) (driver.Node, 
 			return driver.Node{}, err
 		}
 	}
+	fetched := "" // the directory with a snapshot
+	if spec.Join.FetchSnapshot != nil && n.Files == nil {
+		fetched, err = os.MkdirTemp(d.o.Scratch, "snapshot-")
+		if err != nil {
+			return driver.Node{}, err
+		}
+		defer os.RemoveAll(fetched) //nolint:errcheck // the next start of the operator removes what stays
+		n.Files, err = d.snapshotOf(ctx, spec.Join, fetched)
+		if err != nil {
+			return driver.Node{}, err
+		}
+	}
 	if err := d.makeDisk(ctx, k, resource, all, n); err != nil {
 		return driver.Node{}, err
 	}
@@ -97,6 +111,9 @@ func (d *Driver) Start(ctx context.Context, spec driver.NodeSpec) (driver.Node, 
 	}
 	if err == nil {
 		err = d.startPod(ctx, k, resource, n)
+	}
+	if err == nil && n.Files != nil && n.Files.Snapshot != "" {
+		err = d.handOver(ctx, k, resource, n, fetched)
 	}
 	if err != nil {
 		// What cannot be removed now is listed by Nodes, as a node that has ended.
@@ -174,8 +191,8 @@ func (d *Driver) noteOrdinal(ctx context.Context, k key, resource *v1alpha1.Netw
 	return nil
 }
 
-// makeConfig creates the ConfigMap of a node. Presigned addresses get one of their own, which goes once the
-// files are copied: with the addresses, everybody who may read ConfigMaps can fetch the backup.
+// makeConfig creates the ConfigMap of a node. Presigned addresses, or the key of a handover, get one of their own, which
+// goes once the files are copied: with the addresses, everybody who may read ConfigMaps can fetch the backup.
 func (d *Driver) makeConfig(ctx context.Context, k key, resource *v1alpha1.Network, n *disk, files map[string]string) error {
 	create := func(name string, data map[string]string, binary map[string][]byte) error {
 		return d.o.Client.Create(ctx, &corev1.ConfigMap{
@@ -186,7 +203,7 @@ func (d *Driver) makeConfig(ctx context.Context, k key, resource *v1alpha1.Netwo
 		})
 	}
 	if n.Files != nil && n.Files.list != nil {
-		if err := create(k.node(n.ordinal)+taskFiles, nil, map[string][]byte{presignedFile: n.Files.list}); err != nil {
+		if err := create(k.node(n.ordinal)+taskFiles, nil, map[string][]byte{path.Base(n.Files.Target): n.Files.list}); err != nil {
 			return err
 		}
 	}

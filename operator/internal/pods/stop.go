@@ -84,7 +84,7 @@ func (d *Driver) stop(ctx context.Context, k key, n *disk, keepData bool) error 
 		return err
 	}
 	if !keep && !wasUnread(n.claim) {
-		return d.discard(ctx, n.claim)
+		return d.giveUp(ctx, k, n.claim)
 	}
 	before := n.claim.DeepCopy()
 	n.claim.Labels[v1alpha1.LabelRetained] = "true"
@@ -112,8 +112,11 @@ func (d *Driver) retains(ctx context.Context, k key) (bool, error) {
 	if resource == nil || err != nil {
 		return true, err
 	}
-	deleted := resource.DeletionTimestamp != nil || resource.Annotations[v1alpha1.AnnotationDeleted] != ""
-	return deleted && resource.Spec.DeletionPolicy != "Delete", nil
+	return isDeleted(resource) && !givesDisksUp(resource), nil
+}
+
+func isDeleted(resource *v1alpha1.Network) bool {
+	return resource.DeletionTimestamp != nil || resource.Annotations[v1alpha1.AnnotationDeleted] != ""
 }
 
 // endPod deletes a pod and waits for its end. It does not wait for a machine that cannot be reached:

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -21,10 +22,18 @@ import (
 	"synod/operator/internal/volumes"
 )
 
-// AddController adds the controller that makes volumes outlive their claims. It works on claims and not on
-// networks, so it also covers the disks that a deleted network has left.
-func (d *Driver) AddController(m manager.Manager) error {
-	return builder.ControllerManagedBy(m).Named("volumes").WithOptions(controller.Options{SkipNameValidation: new(true)}).
+// expiryEvery bounds the time between two looks at a volume that expires, because a timer does not notice that the clock is set.
+const expiryEvery = 10 * time.Minute
+
+// AddControllers adds the controller that makes volumes outlive their claims, and the one that lets them expire. They
+// do not work on networks, so they also cover the disks that a deleted network has left.
+func (d *Driver) AddControllers(m manager.Manager) error {
+	options := controller.Options{SkipNameValidation: new(true)}
+	err := builder.ControllerManagedBy(m).Named("expiry").WithOptions(options).For(&corev1.PersistentVolume{}).Complete(reconcile.Func(d.expire))
+	if err != nil {
+		return err
+	}
+	return builder.ControllerManagedBy(m).Named("volumes").WithOptions(options).
 		For(&corev1.PersistentVolumeClaim{}).
 		Watches(&corev1.PersistentVolume{}, handler.EnqueueRequestsFromMapFunc(claimOfVolume)).
 		Watches(&v1alpha1.Network{}, handler.EnqueueRequestsFromMapFunc(d.claimsOfNetwork), builder.WithPredicates(predicate.GenerationChangedPredicate{})).
@@ -35,6 +44,29 @@ func (d *Driver) AddController(m manager.Manager) error {
 			}
 			return reconcile.Result{}, err
 		}))
+}
+
+// expire gives a volume up when its last days are over.
+func (d *Driver) expire(ctx context.Context, r reconcile.Request) (reconcile.Result, error) {
+	v := &corev1.PersistentVolume{}
+	err := d.o.Client.Get(ctx, r.NamespacedName, v)
+	if err != nil {
+		return reconcile.Result{}, client.IgnoreNotFound(err)
+	}
+	at := volumes.Expiry(v)
+	if at.IsZero() || !d.worksIn(v.Spec.ClaimRef.Namespace) {
+		return reconcile.Result{}, nil
+	}
+	left := at.Sub(d.o.Now())
+	if left > 0 {
+		return reconcile.Result{RequeueAfter: min(left, expiryEvery)}, nil
+	}
+	return reconcile.Result{}, volumes.Patch(ctx, d.o.Client, v, nil, volumes.Expire)
+}
+
+// worksIn reports whether a namespace is this operator's. Its cache also has the volumes of other installations.
+func (d *Driver) worksIn(namespace string) bool {
+	return len(d.o.Namespaces) == 0 || slices.Contains(d.o.Namespaces, namespace)
 }
 
 func claimOfVolume(_ context.Context, o client.Object) []reconcile.Request {
@@ -69,8 +101,7 @@ func (d *Driver) claims(ctx context.Context, k key) ([]corev1.PersistentVolumeCl
 
 // reconcileClaim gives the volume of a claim the reclaim policy that its network wants.
 func (d *Driver) reconcileClaim(ctx context.Context, name client.ObjectKey) error {
-	// The volume can be another installation's, whose namespaces the cache refuses.
-	if len(d.o.Namespaces) > 0 && !slices.Contains(d.o.Namespaces, name.Namespace) {
+	if !d.worksIn(name.Namespace) {
 		return nil
 	}
 	c := &corev1.PersistentVolumeClaim{}
@@ -94,8 +125,14 @@ func (d *Driver) reconcileClaim(ctx context.Context, name client.ObjectKey) erro
 		return nil
 	}
 	change := volumes.Keep
-	if k != k.of() || goesWithNetwork(c, resource) {
+	switch {
+	case k != k.of():
 		change = volumes.Unkeep
+	case !goesWithNetwork(c, resource):
+	case resource.Spec.DeletionPolicy == v1alpha1.PolicyDeleteNow:
+		change = volumes.Unkeep
+	default:
+		change = volumes.KeepForDays
 	}
 	err = d.changeVolume(ctx, c, change)
 	if err != nil && !apierrors.IsConflict(err) && resource != nil {
@@ -106,11 +143,15 @@ func (d *Driver) reconcileClaim(ctx context.Context, name client.ObjectKey) erro
 
 // goesWithNetwork reports whether the manifest gives a disk up. It cannot speak for an earlier network with its name.
 func goesWithNetwork(c *corev1.PersistentVolumeClaim, resource *v1alpha1.Network) bool {
-	if resource == nil || resource.Spec.DeletionPolicy != "Delete" || resource.Spec.DeleteProtection {
+	if resource == nil || !givesDisksUp(resource) || resource.Spec.DeleteProtection {
 		return false
 	}
 	uid := string(resource.UID)
 	return !retained(c) || c.Labels[v1alpha1.LabelReplaced] == uid || c.Labels[v1alpha1.LabelUnread] == uid
+}
+
+func givesDisksUp(resource *v1alpha1.Network) bool {
+	return resource.Spec.DeletionPolicy == v1alpha1.PolicyDelete || resource.Spec.DeletionPolicy == v1alpha1.PolicyDeleteNow
 }
 
 func (d *Driver) changeVolume(ctx context.Context, c *corev1.PersistentVolumeClaim, change volumes.Change) error {
@@ -125,7 +166,24 @@ func (d *Driver) changeVolume(ctx context.Context, c *corev1.PersistentVolumeCla
 	return volumes.Patch(ctx, d.o.Client, v, c, change)
 }
 
-// discard deletes a claim together with its volume. Nothing else in the operator may delete a node's claim.
+// giveUp deletes the claim of a disk that its network no longer wants. The volumes of a deleted network are its final
+// copy, so they stay for some days. Unlike a backup, they need no store, no quorum and no namespace.
+func (d *Driver) giveUp(ctx context.Context, k key, c *corev1.PersistentVolumeClaim) error {
+	resource, err := d.resource(ctx, k)
+	if err != nil {
+		return err
+	}
+	if k != k.of() || c.Spec.VolumeName == "" || resource != nil && (!isDeleted(resource) || resource.Spec.DeletionPolicy == v1alpha1.PolicyDeleteNow) {
+		return d.discard(ctx, c)
+	}
+	err = retry.RetryOnConflict(retry.DefaultBackoff, func() error { return d.changeVolume(ctx, c, volumes.KeepForDays) })
+	if err != nil {
+		return fmt.Errorf("%w. To delete the network without keeping its volumes for some days, set spec.deletionPolicy to DeleteNow", err)
+	}
+	return d.remove(ctx, c, client.Preconditions{UID: &c.UID})
+}
+
+// discard deletes a claim together with its volume. Nothing but discard and giveUp may delete a node's claim.
 func (d *Driver) discard(ctx context.Context, c *corev1.PersistentVolumeClaim) error {
 	if c.Spec.VolumeName != "" {
 		err := retry.RetryOnConflict(retry.DefaultBackoff, func() error { return d.changeVolume(ctx, c, volumes.Free) })

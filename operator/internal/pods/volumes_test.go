@@ -3,16 +3,19 @@ package pods
 import (
 	"strings"
 	"testing"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	"synod/internal/lab/testkit"
 	"synod/internal/managed/model"
 	"synod/internal/managed/provision/driver"
 	"synod/operator/api/v1alpha1"
+	"synod/operator/internal/volumes"
 )
 
 const (
@@ -59,12 +62,15 @@ func (b *bench) wantPolicy(name string, want corev1.PersistentVolumeReclaimPolic
 	}
 }
 
+var releasedAt = time.Date(2027, 1, 1, 0, 0, 0, 0, time.UTC)
+
 // release deletes a claim, as the deletion of its namespace does.
 func (b *bench) release(name string) {
 	b.t.Helper()
 	testkit.NoError(b.t, b.remove(b.t.Context(), &corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{Namespace: "money", Name: name}}))
 	v := b.volume(name)
 	v.Status.Phase = corev1.VolumeReleased
+	v.Status.LastPhaseTransitionTime = new(metav1.NewTime(releasedAt))
 	testkit.NoError(b.t, b.Status().Update(b.t.Context(), v))
 }
 
@@ -88,11 +94,80 @@ func TestVolumesFollowTheDeletionPolicy(t *testing.T) {
 		policy    string
 		protected bool
 		want      corev1.PersistentVolumeReclaimPolicy
-	}{{"Retain", false, stays}, {"Delete", false, goes}, {"Delete", true, stays}, {"Delete", false, goes}} {
+	}{{"Retain", false, stays}, {"DeleteNow", false, goes}, {"DeleteNow", true, stays}, {"DeleteNow", false, goes}, {"Delete", false, stays}} {
 		b.editSpec(func(s *v1alpha1.NetworkSpec) { s.DeletionPolicy, s.DeleteProtection = step.policy, step.protected })
 		b.wantPolicy("bank-0", stays)
 		b.wantPolicy("bank-1", step.want)
 		b.wantPolicy("bank-2", stays) // an administrator has chosen that
+	}
+}
+
+// wantPolicyAfter runs the controller of expiry some time after the volume bank-0 has lost its claim.
+func (b *bench) wantPolicyAfter(age time.Duration, want corev1.PersistentVolumeReclaimPolicy) {
+	b.t.Helper()
+	b.o.Now = func() time.Time { return releasedAt.Add(age) }
+	result := testkit.Must(b.expire(b.t.Context(), reconcile.Request{NamespacedName: client.ObjectKey{Name: "bank-0"}}))
+	v := b.volume("bank-0")
+	if v.Spec.PersistentVolumeReclaimPolicy != want {
+		b.t.Errorf("after %v: got the reclaim policy %s, want %s", age, v.Spec.PersistentVolumeReclaimPolicy, want)
+	}
+	if volumes.Expiry(v).After(b.o.Now()) && result.RequeueAfter <= 0 {
+		b.t.Errorf("after %v: the controller does not look again", age)
+	}
+}
+
+func TestDeletedNetworkCanBeRestoredForSevenDays(t *testing.T) {
+	const week = 7 * 24 * time.Hour
+	withNamespace := func(b *bench) { testkit.NoError(b.t, b.reconcileClaim(b.t.Context(), inMoney("bank-0"))) }
+	alone := func(b *bench) {
+		n := testkit.Must(b.resource(b.t.Context(), key{"money", "bank"}))
+		n.Annotations[v1alpha1.AnnotationDeleted] = "true"
+		testkit.NoError(b.t, b.Update(b.t.Context(), n))
+		b.wantDisks(b.Remove(b.t.Context(), "money/bank"), "")
+	}
+	for name, tt := range map[string]struct {
+		policy        string
+		remove        func(*bench)
+		claimed       bool
+		before, after corev1.PersistentVolumeReclaimPolicy
+	}{
+		"the network":   {"Delete", alone, false, stays, goes},
+		"its namespace": {"Delete", withNamespace, false, stays, goes},
+		"claimed again": {"Delete", alone, true, stays, stays},
+		"at once":       {"DeleteNow", alone, false, goes, goes},
+		"by default":    {"", withNamespace, false, stays, stays},
+	} {
+		t.Run(name, func(t *testing.T) {
+			b := newBench(t)
+			b.start(spec(driver.KindJoin))
+			b.bind("bank-0", goes)
+			b.editSpec(func(s *v1alpha1.NetworkSpec) { s.DeletionPolicy = tt.policy })
+			tt.remove(b)
+			b.release("bank-0")
+			b.wantPolicyAfter(week-time.Second, tt.before)
+			if tt.claimed {
+				v := b.volume("bank-0")
+				testkit.NoError(t, volumes.Patch(t.Context(), b.Client, v, volumes.NewClaim(v), volumes.Reserve))
+			}
+			b.wantPolicyAfter(week, tt.after)
+		})
+	}
+}
+
+func TestOnlyTheVolumesOfThisInstallationAndOfTheLastPolicyExpire(t *testing.T) {
+	for _, change := range []func(*bench){
+		func(b *bench) { b.o.Namespaces = []string{"shop"} },
+		func(b *bench) { b.editSpec(func(s *v1alpha1.NetworkSpec) { s.DeletionPolicy = "Retain" }) },
+	} {
+		b := newBench(t)
+		b.start(spec(driver.KindJoin))
+		b.bind("bank-0", goes)
+		b.editSpec(func(s *v1alpha1.NetworkSpec) { s.DeletionPolicy = "Delete" })
+		b.wantPolicy("bank-0", stays)
+		change(b)
+		b.wantPolicy("bank-0", stays)
+		b.release("bank-0")
+		b.wantPolicyAfter(1000*time.Hour, stays)
 	}
 }
 

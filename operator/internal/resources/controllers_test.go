@@ -213,6 +213,10 @@ func TestKubectlAloneChangesANetwork(t *testing.T) {
 	}
 	o.await("the network is gone", func() bool { return !o.get(n, "bank") })
 	o.await("the delete has ended", func() bool { return o.kinds("bank") == want+", delete Succeeded" })
+	deleted := testkit.Must(o.DeletedStatuses(t.Context()))
+	if len(deleted) != 1 || deleted[0].ServiceCertificate == "" {
+		t.Errorf("got %+v, want the last status of the deleted network", deleted)
+	}
 	var events eventsv1.EventList
 	o.await("events", func() bool {
 		if err := o.kubectl.List(t.Context(), &events, client.InNamespace(o.namespace)); err != nil {
@@ -456,6 +460,7 @@ func TestScheduleBeginsWhenTheServiceIsOpen(t *testing.T) {
 	if plan.Status.LastTime != nil {
 		t.Fatal("got a backup before the service was open")
 	}
+	o.await("only this network has a schedule", func() bool { return o.HasSchedule(o.id("bank")) && !o.HasSchedule(o.id("shop")) })
 	n, _, err := o.NetworkAndOperation(t.Context(), o.id("bank"))
 	if err != nil {
 		t.Fatal(err)
@@ -465,6 +470,8 @@ func TestScheduleBeginsWhenTheServiceIsOpen(t *testing.T) {
 		t.Fatal(err)
 	}
 	o.await("the first backup", func() bool { return o.kinds("bank") == "create Succeeded, backup Succeeded" })
+	o.patch(plan, `{"spec":{"suspend":true}}`)
+	o.await("a suspended schedule does not count", func() bool { return !o.HasSchedule(o.id("bank")) })
 }
 
 // TestBackupsRunOnceAndOnSchedule makes one backup, and those of a schedule.
@@ -652,10 +659,15 @@ func TestFailedRestoreIsRetried(t *testing.T) {
 	n.Name, n.Spec.RestoreFrom = "broken", &v1alpha1.RestoreSource{Share: "bank-1"}
 	o.create(n)
 	o.await("a failure", func() bool { return o.kinds("broken") == "restore Failed" })
-	o.patch(n, `{"spec":{"storage":{"size":"20Gi"}}}`)
+	o.patch(n, `{"spec":{"restoreFrom":{"acceptErased":true}}}`)
 	o.await("another attempt", func() bool { return strings.Count(o.kinds("broken"), "Failed") == 2 })
 	if kinds := o.kinds("broken"); kinds != "restore Failed, restore Failed" {
-		t.Error(kinds)
+		t.Fatal(kinds)
+	}
+	for i, op := range testkit.Must(o.Operations(t.Context(), o.id("broken"), -1)) { // the newest first
+		if strings.Contains(string(op.Input), `"acceptErased":true`) != (i == 0) {
+			t.Errorf("got the input %s, want the choice only in the second attempt", op.Input)
+		}
 	}
 }
 

@@ -22,5 +22,5 @@
 //
 // Reading order: store.go, id.go, address.go, network.go and ledger.go (Network to model and back), status.go,
 // claim.go, write.go, operation.go, incident.go; then controllers.go, intake.go, backup.go,
-// schedule.go, restored.go; owners.go.
+// schedule.go, default_backup.go, restored.go; owners.go.
 package resources

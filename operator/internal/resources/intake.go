@@ -257,7 +257,7 @@ func (s *Store) adopt(ctx context.Context, o *v1alpha1.Network) (again time.Dura
 			return waitPause, s.complain(ctx, o, "NoBackup", why)
 		}
 		op.Kind = model.KindRestore
-		if op.Input, err = json.Marshal(model.RestoreInput{RestoreSource: source}); err != nil {
+		if op.Input, err = json.Marshal(model.RestoreInput{RestoreSource: source, AcceptErased: from.AcceptErased}); err != nil {
 			return 0, err
 		}
 		text, err := json.Marshal(source)
@@ -398,7 +398,8 @@ func (s *Store) needed(o *v1alpha1.Network, d model.Desired, current *model.Oper
 	case model.KindUpdate:
 		op.Input, err = json.Marshal(input)
 	case model.KindRestore:
-		op.Input, err = json.Marshal(model.RestoreInput{RestoreSource: *d.RestoreFrom})
+		accepted := o.Spec.RestoreFrom != nil && o.Spec.RestoreFrom.AcceptErased
+		op.Input, err = json.Marshal(model.RestoreInput{RestoreSource: *d.RestoreFrom, AcceptErased: accepted})
 	case model.KindUpgrade:
 		op.Input, err = json.Marshal(model.UpgradeInput{Release: d.Release})
 	}

@@ -49,6 +49,8 @@ type Options struct {
 	Log *slog.Logger
 	// Now is the clock for records; nil is time.Now.
 	Now func() time.Time
+	// HasDefaultStore: the configuration names the backup store "default".
+	HasDefaultStore bool
 }
 
 // Store keeps networks, operations and incidents as resources. It implements provision.Store and
@@ -59,6 +61,8 @@ type Store struct {
 	events events.EventRecorder
 	log    *slog.Logger
 	now    func() time.Time
+
+	hasDefaultStore bool
 
 	releases pods.Releases
 	watchers model.Watchers
@@ -100,6 +104,7 @@ func NewWith(ctx context.Context, c Clients, o Options) (*Store, error) {
 	if s.now == nil {
 		s.now = time.Now
 	}
+	s.hasDefaultStore = o.HasDefaultStore
 	s.releases = pods.Releases{Client: s.client, Log: o.Log}
 	for index, value := range map[string]func(*v1alpha1.Operation) string{
 		indexID: operationID,
@@ -287,6 +292,9 @@ func (s *Store) list(ctx context.Context, namespace string) ([]v1alpha1.Network,
 // network returns a network with its latest status.
 func (s *Store) network(ctx context.Context, o *v1alpha1.Network) (model.Network, error) {
 	n, err := toModel(o)
+	if o.Spec.Backup == nil {
+		n.Desired.Backup = s.DefaultBackup()
+	}
 	if err != nil {
 		return n, err
 	}
@@ -481,4 +489,26 @@ func (s *Store) DeletedNetwork(ctx context.Context, id model.NetworkID) (model.N
 		return model.Network{}, time.Time{}, model.ErrNotFound
 	}
 	return model.Network{ID: id, Location: newest.Location, Tags: newest.Tags, Desired: newest.Desired, Status: newest.Status}, newest.At, nil
+}
+
+// DeletedStatuses is provision.Options.DeletedStatuses. The records go with their namespace.
+func (s *Store) DeletedStatuses(ctx context.Context) ([]model.Status, error) {
+	var operations v1alpha1.OperationList
+	err := s.client.List(ctx, &operations, client.UnsafeDisableDeepCopy)
+	if err != nil {
+		return nil, explain("list operations", err)
+	}
+	var all []model.Status
+	for i := range operations.Items {
+		stored := operations.Items[i].Status.Last
+		if stored == nil {
+			continue
+		}
+		var last lastState
+		err = json.Unmarshal(stored.Raw, &last)
+		if err == nil { // one damaged record must not block the restores of all namespaces
+			all = append(all, last.Status)
+		}
+	}
+	return all, nil
 }

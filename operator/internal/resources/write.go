@@ -78,7 +78,8 @@ func (s *Store) put(ctx context.Context, n model.Network, cond model.Preconditio
 	} else if old.Desired.Deleted && !n.Desired.Deleted && !o.DeletionTimestamp.IsZero() {
 		return nil, &model.Error{Code: model.CodeOperationNotAllowed, Message: fmt.Sprintf("The network %q was deleted with kubectl. Kubernetes cannot undo that.", old.ID.Name)}
 	}
-	if err := setDesired(o, n.Desired); err != nil {
+	err = s.setDesiredWithDefault(o, n.Desired)
+	if err != nil {
 		return nil, err
 	}
 	if err := setHandled(o, n.Desired); err != nil {

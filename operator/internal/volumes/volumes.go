@@ -14,6 +14,7 @@ import (
 	"fmt"
 	"reflect"
 	"strings"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -21,6 +22,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"synod/internal/base/sha256hex"
+	"synod/internal/managed/model"
 	"synod/operator/api/v1alpha1"
 )
 
@@ -35,6 +37,8 @@ type record struct {
 	Policy corev1.PersistentVolumeReclaimPolicy `json:"policy,omitempty"`
 	// Freed is the claim with which the volume may go. A restored copy has another one.
 	Freed types.UID `json:"freed,omitempty"`
+	// Expiring is the claim whose deletion begins the volume's last days.
+	Expiring types.UID `json:"expiring,omitempty"`
 }
 
 func recordOf(v *corev1.PersistentVolume) record {
@@ -57,6 +61,7 @@ func withClaim(v *corev1.PersistentVolume, c *corev1.PersistentVolumeClaim) reco
 	r := recordOf(v)
 	r.Namespace = c.Namespace
 	r.Name = c.Name
+	r.Expiring = ""
 	r.Node = c.Annotations[v1alpha1.AnnotationNode]
 	r.Labels = map[string]string{}
 	for name, value := range c.Labels {
@@ -98,6 +103,33 @@ func Keep(v *corev1.PersistentVolume, c *corev1.PersistentVolumeClaim) {
 		r.Policy = v.Spec.PersistentVolumeReclaimPolicy
 	}
 	v.Spec.PersistentVolumeReclaimPolicy = corev1.PersistentVolumeReclaimRetain
+	r.writeTo(v)
+}
+
+// KeepForDays makes a volume outlive its claim for as long as a server keeps a final backup.
+func KeepForDays(v *corev1.PersistentVolume, c *corev1.PersistentVolumeClaim) {
+	Keep(v, c)
+	r := recordOf(v)
+	r.Expiring = c.UID
+	r.writeTo(v)
+}
+
+// Expiry returns when the days of KeepForDays end. It is zero if they have not begun.
+func Expiry(v *corev1.PersistentVolume) time.Time {
+	ref, released := v.Spec.ClaimRef, v.Status.LastPhaseTransitionTime
+	isExpiring := ref != nil && ref.UID != "" && ref.UID == recordOf(v).Expiring
+	if !isExpiring || v.Status.Phase != corev1.VolumeReleased || released == nil || !LacksClaim(v) {
+		return time.Time{}
+	}
+	return released.Add(model.FinalBackupKept)
+}
+
+// Expire is Free for a volume whose Expiry has passed. It has no claim.
+func Expire(v *corev1.PersistentVolume, _ *corev1.PersistentVolumeClaim) {
+	r := recordOf(v)
+	v.Spec.PersistentVolumeReclaimPolicy = cmp.Or(r.Policy, v.Spec.PersistentVolumeReclaimPolicy)
+	r.Policy = ""
+	r.Freed = r.Expiring
 	r.writeTo(v)
 }
 
@@ -160,5 +192,5 @@ func Patch(ctx context.Context, to client.Writer, v *corev1.PersistentVolume, c 
 	return nil
 }
 
-// Change is Keep, Unkeep, Free, Destroy or Reserve.
+// Change is Keep, KeepForDays, Expire, Unkeep, Free, Destroy or Reserve.
 type Change func(*corev1.PersistentVolume, *corev1.PersistentVolumeClaim)

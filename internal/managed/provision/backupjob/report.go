@@ -27,9 +27,12 @@ func (r *Runner) Report(n *model.Network) {
 	}
 	promised := policy.Every > 0 || policy.Continuous
 	onOwnDisk := slices.Contains(r.onOwnDisk, cmp.Or(policy.Target, "store:default")) || state.survey.covers(*n) && state.survey.onOwnDisk
-	if promised && onOwnDisk {
+	switch {
+	case promised && onOwnDisk:
 		s.Conditions = replaceCondition(s.Conditions, onServerDisk, r.o.Now())
-	} else {
+	case !promised && r.o.HasSchedule != nil && !r.o.HasSchedule(n.ID):
+		s.Conditions = replaceCondition(s.Conditions, noSchedule, r.o.Now())
+	default:
 		s.Conditions = without(s.Conditions, model.ConditionBackupOffServer)
 	}
 	if s.MadeAt.IsZero() || !promised {
@@ -42,6 +45,11 @@ func (r *Runner) Report(n *model.Network) {
 var onServerDisk = model.Condition{
 	Type: model.ConditionBackupOffServer, Status: "False", Reason: "OnServerDisk",
 	Message: "backups are only on the server's own disk, and would be lost with it",
+}
+
+var noSchedule = model.Condition{
+	Type: model.ConditionBackupOffServer, Status: "False", Reason: "NoSchedule",
+	Message: "no schedule backs this network up, so its data would be lost with the cluster's disks",
 }
 
 // shownBackups returns the backups among which the status names the newest. Some records may be zero.

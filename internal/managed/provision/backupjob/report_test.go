@@ -355,3 +355,16 @@ func TestNewNetworkIsBackedUpUnaskedAndToldOfItsStore(t *testing.T) {
 		t.Errorf("got %+v with another store", c)
 	}
 }
+
+func TestNetworkWithoutAnyScheduleHasATask(t *testing.T) {
+	t.Parallel()
+	g := newRig(t, model.BackupPolicy{})
+	for hasSchedule, want := range map[bool]string{false: "NoSchedule", true: ""} {
+		g.r.o.HasSchedule = func(model.NetworkID) bool { return hasSchedule }
+		g.r.Report(&g.n)
+		got := g.n.Condition(model.ConditionBackupOffServer)
+		if got.Reason != want {
+			t.Errorf("got %+v, want the reason %q", got, want)
+		}
+	}
+}

@@ -26,6 +26,8 @@ type Options struct {
 	Stores   backupstore.Policy
 	Scratch  string
 	Deleted  func(context.Context) ([]model.Deleted, error)
+
+	HasSchedule func(model.NetworkID) bool
 }
 
 // Store is the part of provision.Store that backups need.

@@ -167,5 +167,6 @@ type Placement struct {
 // RetainedDisk is a disk of a deleted network.
 type RetainedDisk struct {
 	Name               string
-	ServiceCertificate string // of the last open service in its ledger, PEM
+	ServiceCertificate string      // of the last open service in its ledger, PEM
+	Last               synod.SeqNo // its last signature
 }
