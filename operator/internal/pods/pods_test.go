@@ -665,7 +665,7 @@ func TestNewNetworkFindsTheLongestRetainedLedger(t *testing.T) {
 	}
 	b.respond(map[string]string{"bank-0-reach": `{"tip":"2.90","service":"one"}`, "bank-1-reach": `{"tip":"3.40","service":"two"}`})
 	got, err := b.Retained(t.Context(), "money/bank", "old")
-	if want := (driver.RetainedDisk{Name: "old-2", ServiceCertificate: "two"}); err != nil || got != want {
+	if want := (driver.RetainedDisk{Name: "old-2", ServiceCertificate: "two", Last: 40}); err != nil || got != want {
 		t.Errorf("got %+v, %v, want %+v", got, err, want)
 	}
 	if _, err := b.Retained(t.Context(), "money/bank", "gone"); !errors.Is(err, driver.ErrNoLedger) {
