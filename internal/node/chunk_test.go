@@ -35,7 +35,9 @@ func TestNodesServeLedgerChunks(t *testing.T) {
 	first := s.nodes[0]
 	s.put(first, 1, "one")
 	s.snapshotAfter(first, func() { s.pass(client.Action{Name: "trigger_snapshot"}) })
-	second := s.join(nil)
+	second := s.join(func(cfg object) {
+		set(cfg, object{"bind_address": "127.0.0.1:0", "enabled_operator_features": []string{"LedgerChunkRead"}}, "network", "rpc_interfaces", "own")
+	})
 	s.trust(second)
 	s.voting(2)
 	s.put(first, 2, "two")
@@ -126,6 +128,25 @@ func TestNodesServeLedgerChunks(t *testing.T) {
 			if a := s.requestOn(x.on, "self", method, x.path, ""); a.status != x.status || a.header.Get("location") != x.location {
 				t.Errorf("%s %s: %d to %q, want %d to %q", method, x.path, a.status, a.header.Get("location"), x.status, x.location)
 			}
+		}
+	}
+	// The follower's own interface leads to no other node.
+	open := fmt.Sprint("/node/ledger_chunk?since=", newest.End+1)
+	s.poll("the open file on the follower", func() error {
+		a := s.requestOn(second, "own", "GET", open+"&include_committed_prefix=true", "")
+		if a.status != 307 || !strings.Contains(a.header.Get("location"), second.Address("own")) {
+			return fmt.Errorf("got %d to %q", a.status, a.header.Get("location"))
+		}
+		return nil
+	})
+	newestOwn := s.requestOn(second, "own", "GET", "/node/snapshot", "").header.Get("location")
+	if !strings.HasPrefix(newestOwn, "https://"+second.Address("own")+"/node/snapshot/snapshot_") {
+		t.Errorf("the follower's own interface leads to the snapshot %q", newestOwn)
+	}
+	for _, path := range []string{"/node/ledger_chunk?since=1", "/node/ledger_chunk?since=" + beyond} {
+		a := s.requestOn(second, "own", "GET", path, "")
+		if a.status != 404 {
+			t.Errorf("%s on the follower's own interface: %d %s, want 404", path, a.status, a.body)
 		}
 	}
 	for _, path := range []string{"/node/ledger_chunks", "/node/ledger_chunk?since=1", "/node/ledger_chunk/" + old.Name} {

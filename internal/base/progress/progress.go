@@ -128,15 +128,20 @@ func Begin(ctx context.Context, step string, total int64) *Meter {
 	return m
 }
 
-// Add counts bytes that are done.
+// Add counts bytes that are done. Work that reads some bytes twice still ends at its total.
 func (m *Meter) Add(bytes int64) {
 	if m.listen == nil || bytes <= 0 {
 		return
 	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
+	wasComplete := m.status.Complete()
 	m.status.Done += bytes
-	if now := time.Now(); now.Sub(m.told) >= interval || m.status.Done == m.status.Total {
+	if m.status.Complete() {
+		m.status.Done = m.status.Total
+	}
+	now := time.Now()
+	if now.Sub(m.told) >= interval || m.status.Complete() && !wasComplete {
 		m.told, m.status.Left = now, Estimate(m.status.Done, m.status.Total, now.Sub(m.began))
 		m.listen(m.status)
 	}

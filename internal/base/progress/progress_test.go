@@ -77,3 +77,16 @@ func TestNoEstimateComesFromTheFirstBytes(t *testing.T) {
 		}
 	}
 }
+
+func TestMeterEndsAtItsTotal(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var done []int64
+		m := Begin(Listen(t.Context(), func(s Status) { done = append(done, s.Done) }), "copying", 10)
+		m.Add(7)
+		m.Add(7)
+		m.Add(7)
+		if !slices.Equal(done, []int64{0, 10}) {
+			t.Errorf("got %v, want the beginning, and the total once", done)
+		}
+	})
+}

@@ -39,6 +39,13 @@ func (l *Locator) RedirectToPrimary(c *app.Context, path string) error {
 	return l.RedirectToNode(c, primary, path, "Node is not primary; cannot handle write")
 }
 
+// Leads reports whether a node has the interface of a request, so that RedirectToNode can send the client there.
+func (l *Locator) Leads(c *app.Context, id synod.NodeID) bool {
+	info, _ := l.roster.Get(id)
+	_, has := info.RPCInterfaces[c.Request.Interface]
+	return has
+}
+
 // RedirectToNode sends a client to the same interface of another node. Later requests can
 // lead to a different node.
 func (l *Locator) RedirectToNode(c *app.Context, id synod.NodeID, path, reason string) error {

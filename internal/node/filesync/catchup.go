@@ -221,7 +221,7 @@ func (c *CatchUp) load(ctx context.Context, f *snapshot.File, service string, re
 		return nil, err
 	}
 	store := c.Machine.Store().NewForAdvance()
-	loaded, err := snapshot.Load(metered(ctx, "loading the snapshot", f), f.Size, snapshot.Trust{Service: []byte(service), Name: f.Name}, given.LedgerSecrets(), store)
+	loaded, err := loadMetered(ctx, f, snapshot.Trust{Service: []byte(service), Name: f.Name}, given.LedgerSecrets(), store)
 	if err != nil {
 		return nil, err
 	}

@@ -162,13 +162,13 @@ func (s *FileServer) ServeFindChunk(c *app.Context) error {
 // redirectElsewhere sends a client to a node that may have the entry since. before tells that the
 // entry is older than those of this node, and asked is the number of nodes that lacked it.
 func (s *FileServer) redirectElsewhere(c *app.Context, path string, since, asked uint64, before bool) error {
-	nodes := s.Roster.Trusted()
+	nodes := slices.DeleteFunc(slices.Clone(s.Roster.Trusted()), func(id synod.NodeID) bool { return !s.Locator.Leads(c, id) })
 	switch primary, known := s.Locator.Primary(); {
 	case since == 0 || asked >= uint64(len(nodes)):
 	case before && len(nodes) > 1:
 		i, _ := slices.BinarySearch(nodes, s.Self+"\x00")
 		return s.Locator.RedirectToNode(c, nodes[i%len(nodes)], path, "Node does not have ledger chunk; redirecting to next node")
-	case known && primary != s.Self:
+	case known && primary != s.Self && slices.Contains(nodes, primary):
 		return s.Locator.RedirectToNode(c, primary, path, fmt.Sprintf("Ledger chunk including index %d not found locally; redirecting to primary", since))
 	}
 	return synod.Errorf(404, synod.CodeResourceNotFound, "This node has no ledger chunk including index %d", since)

@@ -31,7 +31,7 @@ func (s *FileServer) inclusive(c *app.Context) bool {
 }
 
 // ServeNewestSnapshot redirects to the newest snapshot after since. On a follower it redirects
-// to the primary, which has the newest one.
+// to the primary, which has the newest one, unless the primary lacks the request's interface.
 func (s *FileServer) ServeNewestSnapshot(c *app.Context) error {
 	since := uint64(0)
 	if text, ok := c.Query("since"); ok {
@@ -40,7 +40,8 @@ func (s *FileServer) ServeNewestSnapshot(c *app.Context) error {
 			return synod.Errorf(400, synod.CodeInvalidQueryParameterValue, "Unable to parse value '%s' in parameter 'since'", text)
 		}
 	}
-	if primary, ok := s.Locator.Primary(); ok && primary != s.Self {
+	primary, ok := s.Locator.Primary()
+	if ok && primary != s.Self && s.Locator.Leads(c, primary) {
 		path := "/node/snapshot"
 		if since != 0 {
 			path += "?since=" + strconv.FormatUint(since, 10)

@@ -53,7 +53,7 @@ func (s *SnapshotLoader) TrustWithLedger(f *snapshot.File) snapshot.Trust {
 // can check its evidence and its tag only the second time.
 func (s *SnapshotLoader) LoadInto(ctx context.Context, store *kv.Store, trust snapshot.Trust, chain *secrets.Chain) (*snapshot.Loaded, error) {
 	trust.Digest = s.Digest
-	loaded, err := snapshot.Load(metered(ctx, "loading the snapshot", s.File), s.File.Size, trust, chain, store)
+	loaded, err := loadMetered(ctx, s.File, trust, chain, store)
 	if err != nil {
 		return nil, fmt.Errorf("load %s: %w", s.File.Path, err)
 	}

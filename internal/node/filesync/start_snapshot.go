@@ -15,7 +15,9 @@ import (
 	"synod/internal/node/core"
 	"synod/internal/node/custody"
 	"synod/internal/node/join"
+	"synod/internal/store/kv"
 	"synod/internal/store/ledger"
+	"synod/internal/store/secrets"
 	"synod/internal/store/snapshot"
 	"synod/receipt"
 )
@@ -147,6 +149,12 @@ func (s *StartSnapshot) ChooseToRecover(ctx context.Context, previous string) er
 // metered returns a reader of a snapshot that reports its progress.
 func metered(ctx context.Context, step string, f *snapshot.File) io.ReaderAt {
 	return progress.Begin(ctx, step, f.Size).ReaderAt(f)
+}
+
+// loadMetered is snapshot.Load, and reports its progress.
+func loadMetered(ctx context.Context, f *snapshot.File, trust snapshot.Trust, chain *secrets.Chain, store *kv.Store) (*snapshot.Loaded, error) {
+	meter := progress.Begin(ctx, "loading the snapshot", snapshot.LoadBytes(f, f.Size, chain))
+	return snapshot.Load(meter.ReaderAt(f), f.Size, trust, chain, store)
 }
 
 func ignoreNotFound(err error) error {

@@ -45,6 +45,15 @@ func Load(file io.ReaderAt, size int64, trust Trust, chain *secrets.Chain, store
 	return l, nil
 }
 
+// LoadBytes returns how many bytes Load reads of a file. It reads the private maps twice; see authenticate.
+func LoadBytes(file io.ReaderAt, size int64, chain *secrets.Chain) int64 {
+	head, err := ledger.ReadSnapshotHead(file, size)
+	if err != nil || chain == nil { // Load reports the error
+		return size
+	}
+	return size + head.ReceiptAt - head.CipherAt
+}
+
 // Check makes the checks of Load, and keeps none of the state.
 func Check(file io.ReaderAt, size int64, trust Trust, chain *secrets.Chain) (*Loaded, error) {
 	r, err := open(file, size, trust)

@@ -195,6 +195,12 @@ func TestRandomStatesLoadAsWritten(t *testing.T) {
 			store := kv.New()
 			got, err := Load(bytes.NewReader(file), int64(len(file)), trust, s.chain, store)
 			testkit.NoError(t, err)
+			counted := &counting{Reader: bytes.NewReader(file)}
+			testkit.Must(Check(counted, counted.Size(), trust, s.chain))
+			expected := LoadBytes(counted.Reader, counted.Size(), s.chain)
+			if counted.bytes < expected || counted.bytes > expected+ledger.PublicAt {
+				t.Errorf("read %d bytes, want %d and at most a header more", counted.bytes, expected)
+			}
 			want := dumpTx(then)
 			if have := dump(store); !mapsEqual(want, have) {
 				t.Errorf("loaded %v, want %v", have, want)
@@ -222,4 +228,16 @@ func mapsEqual(a, b map[string]string) bool {
 		}
 	}
 	return len(a) == len(b)
+}
+
+// counting is a file that counts the bytes that are read.
+type counting struct {
+	*bytes.Reader
+	bytes int64
+}
+
+func (c *counting) ReadAt(p []byte, off int64) (int, error) {
+	n, err := c.Reader.ReadAt(p, off)
+	c.bytes += int64(n)
+	return n, err
 }
