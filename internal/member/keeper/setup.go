@@ -302,7 +302,7 @@ func (s *setup) delegate(ctx context.Context) error {
 	if present != nil {
 		s.out.Warnings = append(s.out.Warnings, "this keeper replaces your earlier one: stop that one, and delete each copy of its directory")
 	}
-	s.settings.Delegation, err = s.plan.Member.SetKeeper(ctx, &key.PublicKey)
+	s.settings.Delegation, err = Delegate(ctx, s.plan.Client, s.plan.Member, &key.PublicKey)
 	return err
 }
 

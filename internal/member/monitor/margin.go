@@ -26,6 +26,7 @@ const (
 	kindMargin   = "margin"
 	kindJoin     = "join" // its cause is the measurement
 	causeLost    = "lost"
+	causeStopped = "stopped"
 	causeUnknown = "unknown"
 )
 
@@ -46,6 +47,8 @@ type marginRecord struct {
 	Seats  []string  `json:"seats,omitempty"` // their URLs
 	Since  time.Time `json:"since,omitzero"`  // of the first check in a row that has found the margin lost or unknown
 	Alerts []Alert   `json:"alerts,omitempty"`
+	// Failing is the time of the first check in a row that has not reached the primary.
+	Failing time.Time `json:"failing,omitzero"`
 }
 
 // MarginReport is the result of a check.
@@ -112,28 +115,34 @@ func (m *Margin) noteRefused(ctx context.Context) {
 	}
 }
 
-// judgeFailure ends no alert. It raises one, because the only node that the member can reach may be the dead one.
+// judgeFailure raises an alert, because the only node that the member can reach may be the dead one. An earlier alert
+// outlasts an election, but not an outage, in which it would no longer be true.
 func (r *marginRecord) judgeFailure(now time.Time, failure error) MarginReport {
 	if r.Nodes < 2 {
 		return MarginReport{Alerts: r.Alerts}
 	}
-	due := r.countFrom(now)
-	if due && !r.holds(causeLost) {
-		r.begin(kindMargin, causeUnknown, "the primary cannot be reached, so it is not known whether the service would survive the loss of a node. "+
+	due := countFrom(&r.Since, now)
+	outlastsElection := countFrom(&r.Failing, now)
+	var out MarginReport
+	if outlastsElection || due && !r.holds(causeLost) && !r.holds(causeStopped) {
+		out.Ended = r.replace(causeUnknown, "the primary cannot be reached, so the service may take no writes. "+
 			"Run synod status. If the service is healthy, pass --url for each node. The cause: "+failure.Error())
 	}
-	return MarginReport{Alerts: r.Alerts}
+	out.Alerts = r.Alerts
+	return out
 }
 
 func (r *marginRecord) judge(now time.Time, view *seats.View) MarginReport {
 	missing := r.takeNodes(view)
 	margin := view.Margin()
 	out := MarginReport{Margin: &margin}
-	if margin > 0 || len(missing) == 0 || r.Nodes < 2 {
+	r.Failing = time.Time{}
+	isStopped := margin < 0 || view.WritesWait != nil
+	if margin > 0 && !isStopped || len(missing) == 0 || r.Nodes < 2 {
 		r.Since = time.Time{}
 		out.Ended = r.end(kindMargin, fmt.Sprintf("%d of %d nodes vote, and the service would survive the loss of %d", r.Nodes-len(missing), r.Nodes, margin))
 	} else {
-		r.noteLoss(now, missing)
+		out.Ended = r.noteLoss(now, missing, isStopped)
 	}
 	out.Alerts = r.Alerts
 	return out
@@ -160,20 +169,34 @@ func (r *marginRecord) takeNodes(view *seats.View) []string {
 	return view.Missing()
 }
 
-func (r *marginRecord) noteLoss(now time.Time, missing []string) {
-	due := r.countFrom(now)
-	if due {
-		r.begin(kindMargin, causeLost, "the service stops if one more node fails: "+strings.Join(missing, "; ")+
-			". Ask the host to repair or replace the node, and restart no other node until then")
+func (r *marginRecord) noteLoss(now time.Time, missing []string, isStopped bool) (ended []Alert) {
+	due := countFrom(&r.Since, now)
+	switch {
+	case !due:
+		return nil
+	case isStopped:
+		return r.replace(causeStopped, "the service takes no writes: "+strings.Join(missing, "; ")+". Ask the hosts to repair or replace their nodes")
 	}
+	return r.replace(causeLost, "the service stops if one more node fails: "+strings.Join(missing, "; ")+
+		". Ask the host to repair or replace the node, and restart no other node until then")
 }
 
-// countFrom starts the wait, unless it runs, and reports whether it is over. A stored time can be in the future.
-func (r *marginRecord) countFrom(now time.Time) bool {
-	if r.Since.IsZero() || now.Before(r.Since) {
-		r.Since = now
+// countFrom starts a wait, unless it runs, and reports whether it is over. A stored time can be in the future.
+func countFrom(since *time.Time, now time.Time) bool {
+	if since.IsZero() || now.Before(*since) {
+		*since = now
 	}
-	return now.Sub(r.Since) >= marginAfter
+	return now.Sub(*since) >= marginAfter
+}
+
+// replace begins an alert about the margin, and ends the one that said something else.
+func (r *marginRecord) replace(cause, text string) (ended []Alert) {
+	if r.holds(cause) {
+		return nil
+	}
+	ended = r.end(kindMargin, "another alert takes its place: "+text)
+	r.begin(kindMargin, cause, text)
+	return ended
 }
 
 func (r *marginRecord) holds(cause string) bool {
