@@ -15,9 +15,9 @@
 //   - Only a directory whose node has voted offers a ledger. Keepers count offers as proof that no commit is
 //     missing, and a new disk would prove nothing.
 //
-// Its goroutines ask all addresses at once, and end within the round.
+// Its goroutines ask all addresses at once, and end within the round. One more calls the application's jobs while the node votes.
 //
-// Reading order: config.go, host.go, survey.go, serving.go, snapshot.go, reuse.go, upkeep.go, aside.go, lost.go, founding.go. state.go and
+// Reading order: config.go, host.go, survey.go, serving.go, snapshot.go, reuse.go, upkeep.go, jobs.go, aside.go, lost.go, founding.go. state.go and
 // disk.go have the files, and node.go the node that runs. Package local runs nodes as processes, and package parties
 // describes a new service.
 package seat

@@ -143,6 +143,7 @@ func (h *host) rest(ctx context.Context, pause time.Duration) {
 	if !h.node.voted {
 		h.countFailure(ctx, h.node.code)
 	}
+	h.node.endJobs()
 	h.node = nil
 	h.restart = backoff.Next(h.restart, busyPause, failurePauseMax)
 	h.rest(ctx, h.restart)

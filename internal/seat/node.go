@@ -31,6 +31,8 @@ type node struct {
 	voted   bool
 	vouched bool // the host has published that it has started this service
 
+	stopJobs func() // nil until the node votes
+
 	compared bool // the service has each commit in the directories of earlier nodes
 }
 
@@ -135,6 +137,7 @@ func (h *host) stopNode(why string) {
 		return
 	}
 	h.say(context.Background(), slog.LevelInfo, "stopping the node, because "+why)
+	h.node.endJobs()
 	h.node.Stop()
 	h.node = nil
 }

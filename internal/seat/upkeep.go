@@ -42,6 +42,7 @@ func (h *host) whileSeated(ctx context.Context, cl *client.Client, view *seats.V
 	if err != nil {
 		return outcome{}, err
 	}
+	h.callJobs(ctx)
 	h.renewTrust(ctx, cl)
 	// A directory that cannot be removed, for example, must not keep the host from renewals and upgrades.
 	untidy := h.tidy(ctx, cl)

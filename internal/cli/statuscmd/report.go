@@ -13,6 +13,7 @@ import (
 	"synod/internal/consortium/margins"
 	"synod/internal/consortium/todo"
 	"synod/internal/member/candidate"
+	"synod/internal/script/jobs"
 )
 
 // The values of report.Health.
@@ -54,6 +55,7 @@ type report struct {
 
 	MissingHistory *history.Gap     `json:"missing_history,omitempty"`
 	Retention      *history.Erasure `json:"retention,omitempty"`
+	Migrations     []jobs.Job       `json:"migrations,omitempty"`
 
 	ending []string // the reasons of the warnings about credentials
 
@@ -131,6 +133,9 @@ func (r *report) facts() (lines []string) {
 	}
 	if r.Retention != nil {
 		add("retention", r.Retention.String())
+	}
+	if len(r.Migrations) > 0 {
+		add("migration", jobs.Standing(r.Migrations))
 	}
 	if r.Expiry != nil {
 		add("expiry", r.Expiry.String())

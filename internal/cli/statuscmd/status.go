@@ -32,6 +32,7 @@ Where they apply, the command also shows:
   - a managed network's backups, and what happens after a reboot, as reported by
     the server and not verified
   - that no node has the ledger's earlier entries
+  - the migrations of tables, and whether they make progress
   - after a vote for retention, the date before which deleted rows are on no node
   - the seats, whether one party alone can stop the service, and whether the
     hosts can read the data
@@ -185,6 +186,9 @@ func (s *survey) askService(parent context.Context) error {
 	}
 	s.read(ctx, "history", s.readHistory)
 	s.read(ctx, "retention", s.readRetention)
+	if err == nil && s.showsNews {
+		s.read(ctx, "migrations", s.readMigrations)
+	}
 	s.note("changes", s.readNews(ctx)) // late, because after months the node has much ledger to read
 	// The news may have used up the time.
 	last, stopLast := command.WithTimeout(parent, s.conn.Timeout/10)

@@ -1,5 +1,5 @@
 // Package jobs calls the due jobs of an application, because nodes have no timer. The command
-// synod app jobs, the sandbox and the managed service use it. No node links it.
+// synod app jobs, the sandbox, seats and the managed service use it. No node links it.
 //
 // Invariants:
 //   - An application gets a request only if its public bundle marks the endpoints of jobs.

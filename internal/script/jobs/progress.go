@@ -1,9 +1,11 @@
 package jobs
 
 import (
+	"context"
 	"fmt"
 	"math"
 	"slices"
+	"strings"
 )
 
 // The phases of a table's job.
@@ -58,4 +60,19 @@ func (p Progress) explain(err error) error {
 		return fmt.Errorf("%w. %s", err, FailedAdvice)
 	}
 	return fmt.Errorf("%w (%s)", err, p.Text())
+}
+
+// Migrations returns the jobs of tables that have not ended. It takes no step.
+func Migrations(ctx context.Context, node Node) ([]Job, error) {
+	all, err := List(ctx, node)
+	return slices.DeleteFunc(all, func(job Job) bool { return !job.Due || job.Phase == "" }), err
+}
+
+// Standing describes migrations, in words that change when one of them advances.
+func Standing(migrations []Job) string {
+	texts := make([]string, len(migrations))
+	for i, job := range migrations {
+		texts[i] = fmt.Sprintf("%s (%s)", job.Name, job.Text())
+	}
+	return strings.Join(texts, ", ")
 }
