@@ -10,4 +10,5 @@ import "embed"
 //go:embed four-eyes/README.md four-eyes/app.json four-eyes/tsconfig.json four-eyes/src four-eyes/web four-eyes/constitution
 //go:embed registry/README.md registry/app.json registry/tsconfig.json registry/src registry/web registry/constitution registry/verify.py
 //go:embed invoices/README.md invoices/app.json invoices/src
+//go:embed key-broker/README.md key-broker/app.json key-broker/workload.mjs key-broker/src key-broker/constitution
 var Files embed.FS

@@ -31,6 +31,7 @@ func TestGuidesPrintWhatTheyShow(t *testing.T) {
 		{page: "docs/start/first-application.md", needs: []string{"curl"}},
 		{page: "docs/start/tutorial.md", needs: []string{"curl"}, network: "notes"},
 		{page: "examples/invoices/README.md", needs: []string{"curl"}},
+		{page: "docs/develop/workloads.md", needs: []string{"curl", "jq", "openssl", "node"}},
 		{page: "docs/govern/vote.md"},
 		{page: "docs/govern/audit.md"},
 		{page: "docs/govern/keys.md", needs: []string{"mkdir", "jq", "softhsm2-util", "pkcs11-tool"}, network: "bank"},

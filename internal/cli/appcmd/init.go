@@ -24,8 +24,8 @@ the module synod: pass its git address and version with --synod-source, or a
 clone, as a directory or a file: URL. If the clone lacks the JavaScript engine,
 the command generates it there, with Go and npm.
 
-With --template, writes a whole example application. All but invoices have a web
-page and actions for the constitution, and need npm. The templates are:
+With --template, writes a whole example application. The first three have a web
+page, and need npm. The templates are:
 ` + scaffold.TemplateList(),
 		Example: "  synod app init notes && synod sandbox --app notes --watch\n" +
 			"  synod app init risk --template shared-risk\n" +
@@ -63,7 +63,7 @@ page and actions for the constitution, and need npm. The templates are:
 			return err
 		}
 		result := map[string]any{"dir": a[0], "name": project.Name, "files": files}
-		if project.Template != "" && project.Template != scaffold.Invoices {
+		if project.NeedsNpm() {
 			return p.Line(result, "wrote %s: %s\nnext:\n  cd %s\n  npm ci\n  synod app test .\n  synod sandbox --app . --actions constitution\nREADME.md says how to use the application.",
 				a[0], command.Counted(len(files), "file"), hint.Quote(a[0]))
 		}

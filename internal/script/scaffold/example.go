@@ -13,8 +13,16 @@ import (
 // Template is an example application from which a project can start.
 type Template struct{ Name, Purpose string }
 
-// Invoices is the template of the invoice register. Unlike Templates, it needs no npm.
-const Invoices = "invoices"
+// Unlike Templates, these have no web page, and need no npm.
+const (
+	Invoices  = "invoices"
+	KeyBroker = "key-broker"
+)
+
+// NeedsNpm reports whether the project is one of Templates.
+func (p Project) NeedsNpm() bool {
+	return p.Template != "" && p.Template != Invoices && p.Template != KeyBroker
+}
 
 // Templates returns the templates that have a web page and actions. A managed network can start with each.
 func Templates() []Template {
@@ -26,7 +34,9 @@ func Templates() []Template {
 }
 
 func allTemplates() []Template {
-	return append(Templates(), Template{Invoices, "banks finance each invoice only once: tables, jobs and a feed"})
+	return append(Templates(),
+		Template{Invoices, "banks finance each invoice only once: tables, jobs and a feed"},
+		Template{KeyBroker, "secrets go only to code that members and their owners have approved"})
 }
 
 // TemplateList describes all templates. Each line begins with a line feed.
@@ -47,16 +57,22 @@ func checkTemplate(name string) error {
 	return fmt.Errorf("unknown template %q; use one of these:%s", name, TemplateList())
 }
 
-// invoiceFiles returns the project of the small application, with the invoice register in its place.
-func invoiceFiles(p Project) (map[string]string, error) {
+// plainExampleFiles returns the project of the small application, with a template's files in the place of its own.
+func plainExampleFiles(p Project) (map[string]string, error) {
 	files, err := ownFiles(p)
 	if err != nil {
 		return nil, err
 	}
-	if err := addFiles(files, ".", examples.Files, "invoices/*.*"); err != nil {
-		return nil, err
+	if p.Template == KeyBroker {
+		files["package.json"] = strings.Replace(files["package.json"], "--app . ", "--app . --actions constitution ", 1)
 	}
-	return files, addFiles(files, "src", examples.Files, "invoices/src/*")
+	for dir, pattern := range map[string]string{".": "/*.*", "src": "/src/*", "constitution": "/constitution/*"} {
+		err := addFiles(files, dir, examples.Files, p.Template+pattern)
+		if err != nil {
+			return nil, err
+		}
+	}
+	return files, nil
 }
 
 const scripts = `"scripts": {

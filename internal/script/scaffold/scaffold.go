@@ -37,7 +37,7 @@ type Project struct {
 	Lang   string // TypeScript or Go
 	Name   string // name of the npm package, or path of the Go module
 	CCFApp bool   // TypeScript: use the npm package @microsoft/ccf-app
-	// Template is the name of one of Templates, Invoices, or "" for a small application.
+	// Template is the name of one of Templates, Invoices, KeyBroker, or "" for a small application.
 	Template string
 	// Source is where Go finds the module synod: an absolute path of a directory, or an address and
 	// a version, as in a replace directive. It can be "".
@@ -124,10 +124,10 @@ func Write(dir string, p Project) ([]string, error) {
 // files returns the project's files by name.
 func (p Project) files() (map[string]string, error) {
 	switch {
-	case p.Template == Invoices:
-		return invoiceFiles(p)
-	case p.Template != "":
+	case p.NeedsNpm():
 		return exampleFiles(p)
+	case p.Template != "":
+		return plainExampleFiles(p)
 	case p.CCFApp:
 		return ccfAppFiles(p)
 	case p.FromClone():

@@ -209,7 +209,7 @@ func addUnits(s stage.Stage) error {
 // as the source, so that its links work.
 func document(s stage.Stage) error {
 	pages := only(".md", ".png", ".svg") // other files are sources, or git ignores them
-	for _, dir := range []string{"docs", "examples/bridge", "examples/four-eyes", "examples/invoices", "examples/kit", "examples/registry", "examples/shared-risk"} {
+	for _, dir := range []string{"docs", "examples/bridge", "examples/four-eyes", "examples/invoices", "examples/key-broker", "examples/kit", "examples/registry", "examples/shared-risk"} {
 		if err := copyTree(dir, filepath.Join(s.Dir, filepath.FromSlash(dir)), pages); err != nil {
 			return err
 		}

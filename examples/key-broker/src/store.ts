@@ -1,0 +1,97 @@
+// The tables. All but the workloads are private: the ledger has them only encrypted.
+import { table } from 'synod:db'
+import { Refusal } from './refusal'
+
+/** What set_workload has stored. */
+export interface Workload {
+  name: string
+  secrets: string[]
+  platform: string
+  measurement: string
+  hostData: string
+  digest: string
+  policy: EvidencePolicy
+  proposal: string
+  start: string
+}
+
+export interface SecretName {
+  organisation: string
+  type: string
+  tag: string
+}
+
+interface Secret extends SecretName {
+  /** Random. It tells a secret from an earlier one with the same name. */
+  version: string
+  base64url: string
+}
+
+interface Grant extends SecretName {
+  /** Of a workload. */
+  digest: string
+  user: string
+  start: string
+}
+
+interface Release {
+  organisation: string
+  number: number
+  /** The JSON whose digest is in the transaction's receipt. */
+  claim: string
+}
+
+export const keyOf = ({ organisation, type, tag }: SecretName): [string, string, string] => [organisation, type, tag]
+
+export const pathOf = (name: SecretName): string => keyOf(name).join('/')
+
+export function secretNamedIn({ params: { organisation, type, tag } }: EndpointRequest): SecretName {
+  const name = { organisation, type, tag }
+  if (!keyOf(name).every(part => /^\w[\w.-]{0,62}$/.test(part))) {
+    throw new Refusal(
+      400,
+      'InvalidInput',
+      `Each part of a secret's path needs 1 to 63 letters, digits, ".", "_" and "-".`,
+    )
+  }
+  return name
+}
+
+export const secrets = table<Secret>('key-broker.secrets', { key: keyOf })
+
+export const grants = table<Grant>('key-broker.grants', { key: grant => [...keyOf(grant), grant.digest] })
+
+export const releases = table<Release>('key-broker.releases', { key: row => [row.organisation, row.number] })
+
+export const endorsements = table<{ name: string; base64url: string }>('key-broker.endorsements', { key: ['name'] })
+
+/** A nonce gets a row when a workload has attested with it. */
+export const usedNonces = table<{ id: string }>('key-broker.nonces', { key: ['id'] })
+
+/** The keys that authenticate nonces and tokens. */
+export const tokenKeys = table<{ start: string; base64url: string }>('key-broker.token-keys', { key: ['start'] })
+
+/**
+ * The transaction with which the service was founded, or last recovered.
+ *
+ * The host chooses the ledger that a recovery reads, and can leave out a revocation. So workloads, grants and tokens
+ * count only under the start at which they were given. No host can repeat a start: a ledger that has one leads to a later one.
+ */
+export function presentStart(): string {
+  const info = ccf.kv['public:ccf.gov.service.info'].get(new ArrayBuffer(8))
+  const start =
+    info && ccf.bufToJsonCompatible<{ current_service_create_txid?: string }>(info).current_service_create_txid
+  if (!start) throw new Error('the service does not say when it has started')
+  return start
+}
+
+export const isInForce = (given: { start: string }): boolean => given.start === presentStart()
+
+/** Also those that have lapsed. */
+export function allWorkloads(): Workload[] {
+  const all: Workload[] = []
+  ccf.kv['public:ccf.gov.key-broker.workloads'].forEach(row => {
+    all.push(ccf.bufToJsonCompatible<Workload>(row))
+  })
+  return all.sort((a, b) => (a.name < b.name ? -1 : 1))
+}
