@@ -24,11 +24,11 @@ export const balances = () => ({ body: accounts.list().items.map((account) => ac
 
 // framework is an application whose framework responds to an exception with a status below 300.
 type framework struct {
-	// source has LINE where the build's advice goes. careless stands there without the advice.
-	source, careless string
-	// paths has the route, and then the path of a transfer, and that of a request with a transfer that throws.
-	route, good, bad string
-	// after has the balances after both requests.
+	source string
+	// paths has the route, and then the path of a transfer, and those of requests with a transfer that throws.
+	route, good string
+	bad         []string
+	// after has the balances after all requests.
 	after string
 }
 
@@ -36,26 +36,26 @@ var frameworks = map[string]framework{
 	"hono": {
 		source: `import { Hono } from "hono";
 			export const serve = handler(new Hono().post("/send/:to", (c) => c.json(handle(c.req.param("to")))).onError((e, c) => c.text("sorry")));`,
-		route: "/send/{to}", good: "/send/b", bad: "/send/nobody", after: "[90,10]",
+		route: "/send/{to}", good: "/send/b", bad: []string{"/send/nobody"}, after: "[90,10]",
 	},
 	"itty-router": {
 		source: `import { AutoRouter } from "itty-router";
-			const transfer = LINE;
-			export const serve = handler(AutoRouter({ catch: () => ({ sorry: true }) }).post("/send/:to", ({ to }) => transfer(to)));`,
-		careless: "handle",
-		route:    "/send/{to}", good: "/send/b", bad: "/send/nobody", after: "[90,10]",
+			import { IttyRouter } from "itty-router/IttyRouter";
+			const catching = AutoRouter({ catch: () => ({ sorry: true }) }).post("/send/:to", ({ to }) => handle(to));
+			const plain = IttyRouter().post("/send/:to", ({ params }) => handle(params.to));
+			export const serve = handler((r) => (r.url.endsWith("?plain") ? plain.fetch(r).catch(() => new Response("sorry")) : catching.fetch(r)));`,
+		route: "/send/{to}", good: "/send/b", bad: []string{"/send/nobody", "/send/nobody?plain"}, after: "[90,10]",
 	},
 	"@trpc/server": {
 		source: `import { initTRPC } from "@trpc/server";
 			import { fetchRequestHandler } from "@trpc/server/adapters/fetch";
 			const t = initTRPC.create();
-			import { atomic as elsewhere } from "synod:db";
-			export const unrelated = () => elsewhere(() => ({}));
-			const procedure = LINE;
-			const router = t.router({ b: procedure.mutation(() => handle("b")), nobody: procedure.mutation(async () => { await 0; return handle("nobody"); }) });
+			import { atomic } from "synod:db";
+			const { procedure } = t;
+			const wrapped = procedure.use(({ next }) => atomic(async () => { const r = await next(); if (!r.ok) throw r.error; return r; }));
+			const router = t.router({ b: procedure.mutation(() => handle("b")), wrapped: wrapped.mutation(() => handle("b")), nobody: procedure.mutation(async () => { await 0; return handle("nobody"); }) });
 			export const serve = handler((req) => fetchRequestHandler({ endpoint: "/trpc", req, router }));`,
-		careless: "t.procedure",
-		route:    "/trpc/{calls}", good: "/trpc/b", bad: "/trpc/b,nobody,b?batch=1", after: "[70,30]",
+		route: "/trpc/{calls}", good: "/trpc/b", bad: []string{"/trpc/b,nobody,wrapped?batch=1"}, after: "[70,30]",
 	},
 }
 
@@ -65,25 +65,6 @@ func (f framework) files(source string) map[string]string {
 		endpoints = append(endpoints, fmt.Sprintf(`%q:{"post":{"js_module":"app.js","js_function":%q,"mode":"readwrite","authn_policies":[],"openapi":{"x-synod-raw-query":true}}}`, path, function))
 	}
 	return map[string]string{"src/app.js": accounts + source, "app.json": `{"endpoints":{` + strings.Join(endpoints, ",") + `}}`}
-}
-
-var advice = regexp.MustCompile(`catches exceptions\..* (t\.procedure\.use.*|\(\.\.\.values\) =>.*)`)
-
-// followAdvice deploys the application, and again with the line that the build names, if it warns.
-func (f framework) followAdvice(t *testing.T, s *service) {
-	t.Helper()
-	said, err := s.deploy(t, application(t, f.files(strings.Replace(f.source, "LINE", f.careless, 1))))
-	line := advice.FindStringSubmatch(said)
-	if err != nil || (line != nil) != (f.careless != "") {
-		t.Fatalf("deploy: %v, want a warning only without protection\n%s", err, said)
-	}
-	if line == nil {
-		return
-	}
-	said, err = s.deploy(t, application(t, f.files(`import { atomic } from "synod:db";`+strings.Replace(f.source, "LINE", line[1], 1))))
-	if err != nil || strings.Contains(said, "catches exceptions") {
-		t.Fatalf("deploy with the line: %v, want no warning\n%s", err, said)
-	}
 }
 
 func TestFailedCallOfEachFrameworkLeavesNoWrite(t *testing.T) {
@@ -96,8 +77,8 @@ func TestFailedCallOfEachFrameworkLeavesNoWrite(t *testing.T) {
 	for _, name := range listed {
 		t.Run(name[1], func(t *testing.T) {
 			f := frameworks[name[1]]
-			f.followAdvice(t, s)
-			for _, path := range []string{"/reset", f.good, f.bad} {
+			s.mustDeploy(t, f.files(f.source))
+			for _, path := range append([]string{"/reset", f.good}, f.bad...) {
 				got := s.call(t, "POST", "/app"+path, "{}")
 				if got.Status >= 300 {
 					t.Fatalf("%s: got %d %s", path, got.Status, got.Body)

@@ -68,6 +68,7 @@ func Build(dir string) (*Result, error) {
 	var found faults
 	endpoints := parseManifest(metadata, "app.json", &found)
 	b := builder{dir: dir, src: filepath.Join(dir, "src"), entries: map[string]string{}}
+	b.writes = slices.ContainsFunc(endpoints, func(e endpoint) bool { return e.mayWrite })
 	b.findEntries(endpoints, &found)
 	unknown := unknownKeys(metadata, "app.json")
 	if err, failed := errors.AsType[*Error](found.err()); failed {
@@ -109,7 +110,12 @@ func Build(dir string) (*Result, error) {
 	if err != nil {
 		return nil, err
 	}
-	res.Warnings = append(res.Warnings, b.catcherWarnings(meta, endpoints, modules)...)
+	b.checkCatchers(meta, modules, &found)
+	unprotected, failed := errors.AsType[*Error](found.err())
+	if failed {
+		unprotected.Inputs = res.Inputs
+		return nil, unprotected
+	}
 	res.Bundle = &Bundle{Metadata: metadata, Modules: modules}
 	b.inputs.noteImports(meta)
 	res.dir, res.loaded, res.redirected = dir, sortedKeys(b.inputs.loaded), b.inputs.redirected
@@ -168,7 +174,10 @@ type builder struct {
 	entries  map[string]string // js_module as written → source file under src
 	inexact  atomic.Bool       // some import needs esbuild's resolution, which runs on many goroutines
 	fetch    bool              // the application imports synod:fetch
+	writes   bool              // one of its endpoints may write
 	inputs   inputs
+
+	protection protection
 }
 
 // findEntries looks for the source of each js_module: the file of that name,
@@ -235,6 +244,7 @@ func (b *builder) options() api.BuildOptions {
 	if b.fetch {
 		forFrameworks(&o)
 	}
+	o.Plugins = append(o.Plugins, b.protection.plugin(b.fetch, b.writes))
 	return o
 }
 

@@ -14,7 +14,8 @@ import (
 
 // A framework catches what a handler throws, and can then respond with a status that commits the writes from before
 // the exception. The engine does not tell who has caught what, and a batch has calls that fail beside calls that
-// succeed. So only the application can say which function is one call, by atomic.
+// succeed. The build patches the frameworks that it knows; see protect.go. With another one, only the application
+// can say which function is one call, by atomic.
 
 // remedies has the frameworks whose line differs from wrapHandlers, or which make no Response themselves.
 var remedies = map[string]string{
@@ -26,9 +27,6 @@ const trpc = "package @trpc/server"
 
 const wrapHandlers = "wrap each handler that writes: (...values) => atomic(async () => handle(...values))"
 
-// protectedFramework drops the writes of a failed request; see reportedExceptions.
-const protectedFramework = "package hono"
-
 var (
 	makesResponse = regexp.MustCompile(`\bnew Response\(|\bResponse\.json\(`)
 	// atomicProcedure tells the line for tRPC from another use of atomic.
@@ -36,11 +34,10 @@ var (
 	catches         = regexp.MustCompile(`\bcatch\s*[({]`)
 )
 
-// catcherWarnings names the frameworks of an application that writes, and does not use atomic.
-func (b *builder) catcherWarnings(meta metafile, endpoints []endpoint, modules []Module) (warnings []string) {
-	writes := slices.ContainsFunc(endpoints, func(e endpoint) bool { return e.mayWrite })
-	if !writes {
-		return nil
+// checkCatchers refuses an application that writes through a framework which neither the build nor atomic protects.
+func (b *builder) checkCatchers(meta metafile, modules []Module, found *faults) {
+	if !b.writes {
+		return
 	}
 	files := map[string][]string{}
 	for file := range meta.Inputs {
@@ -50,8 +47,8 @@ func (b *builder) catcherWarnings(meta metafile, endpoints []endpoint, modules [
 	}
 	for _, owner := range sortedKeys(files) {
 		isProtected := func(m Module) bool { return m.usesAtomic() && (owner != trpc || atomicProcedure.MatchString(m.Source)) }
-		mayCatch := remedies[owner] != "" || b.fetch && owner != protectedFramework
-		if !mayCatch || slices.ContainsFunc(modules, isProtected) {
+		mayCatch := remedies[owner] != "" || b.fetch
+		if !mayCatch || b.protection.covers(owner) || slices.ContainsFunc(modules, isProtected) {
 			continue
 		}
 		// This comes last, because it reads the package's files.
@@ -59,10 +56,10 @@ func (b *builder) catcherWarnings(meta metafile, endpoints []endpoint, modules [
 		if !isFramework {
 			continue
 		}
-		warnings = append(warnings, fmt.Sprintf("%s catches exceptions. If it then responds with a status below 300, the writes of the failed call are committed. "+
-			"Import atomic from %q, and %s", owner, db.Specifier, cmp.Or(remedies[owner], wrapHandlers)))
+		// The line is no hint, since only the first hint is shown.
+		found.add(Fault{Text: fmt.Sprintf("%s catches exceptions. If it then responds with a status below 300, the writes of the failed call are committed. "+
+			"Import atomic from %q, and %s", owner, db.Specifier, cmp.Or(remedies[owner], wrapHandlers))})
 	}
-	return warnings
 }
 
 // isFramework reports whether the files of a package both catch exceptions and make responses.

@@ -56,7 +56,7 @@ func forFrameworks(o *api.BuildOptions) {
 	} {
 		o.Supported[feature] = true
 	}
-	o.Plugins = append(o.Plugins, earlyRouters, reportedExceptions)
+	o.Plugins = append(o.Plugins, earlyRouters)
 }
 
 const routerAPI = fetchAPI + "/router"
@@ -82,36 +82,6 @@ func loadRouter(args api.OnLoadArgs) (api.OnLoadResult, error) {
 		source = fmt.Appendf(source, "\nimport { builtEarly } from %q;\n%s = builtEarly(%[2]s);\n", routerAPI, class[1])
 	} else {
 		result.Warnings = []api.Message{{Text: "the build does not know this version of Hono, so each request builds the router again. Hono 4.13 is known"}}
-	}
-	result.Contents = new(string(source))
-	return result, nil
-}
-
-const thrownAPI = fetchAPI + "/thrown"
-
-// reportedExceptions makes Hono report what it catches. See fetch/thrown.ts.
-var reportedExceptions = api.Plugin{Name: thrownAPI, Setup: func(b api.PluginBuild) {
-	b.OnResolve(api.OnResolveOptions{Filter: "^" + thrownAPI + "$"}, func(api.OnResolveArgs) (api.OnResolveResult, error) {
-		return fetchFile("thrown"), nil
-	})
-	const files = `/node_modules/hono/dist/(compose|hono-base)\.js$`
-	b.OnLoad(api.OnLoadOptions{Filter: strings.ReplaceAll(files, "/", `[/\\]`), Namespace: "file"}, loadCatcher)
-}}
-
-// caught matches the one place in each of those files that has an exception and its context.
-var caught = regexp.MustCompile(`(context)\.error = err;|#handleError\(err, (c)\) \{`)
-
-func loadCatcher(args api.OnLoadArgs) (api.OnLoadResult, error) {
-	source, err := os.ReadFile(args.Path)
-	if err != nil {
-		return api.OnLoadResult{}, err
-	}
-	result := api.OnLoadResult{ResolveDir: filepath.Dir(args.Path)}
-	if caught.Match(source) {
-		source = caught.ReplaceAll(source, []byte("$0 noteThrown(err, $1$2);"))
-		source = fmt.Appendf(source, "\nimport { noteThrown } from %q;\n", thrownAPI)
-	} else {
-		result.Warnings = []api.Message{{Text: "the build does not know this version of Hono, so an onError that responds with 200 commits the writes from before the exception. Hono 4.13 is known"}}
 	}
 	result.Contents = new(string(source))
 	return result, nil

@@ -84,3 +84,29 @@ func TestBuildNamesMistakes(t *testing.T) {
 		}
 	}
 }
+
+func TestBuildRefusesAFrameworkThatItCannotProtect(t *testing.T) {
+	const (
+		framework = `export const serve = (handle) => async () => { try { await handle() } catch {} return new Response("done") }`
+		app       = `import { table, ATOMIC } from "synod:db"; import { handler } from "synod:fetch"; import { serve } from "NAME"
+			const t = table("t", { key: ["id"] })
+			const handle = () => { t.put({ id: 1 }); throw new Error() }
+			export const f = handler(serve(LINE))`
+	)
+	// The last two stand for versions that the build does not know.
+	for _, file := range []string{"other/index.js", "hono/dist/compose.js", "itty-router/index.mjs"} {
+		with := func(atomic, line string) string {
+			source := strings.NewReplacer("ATOMIC", atomic, "NAME", file, "LINE", line).Replace(app)
+			return project(t, files{"node_modules/" + file: framework, "src/app.js": source})
+		}
+		_, err := bundle.Build(with("", "handle"))
+		_, line, named := strings.Cut(fmt.Sprint(err), "wrap each handler that writes: ")
+		if !named {
+			t.Fatalf("%s: got %v, want the line to add", file, err)
+		}
+		s := start(t, build(t, with("atomic", line)))
+		s.Post("/app/f", nil).ExpectBody("done")
+		s.deploy(t, console(t, `const t = table("t", { key: ["id"] })`))
+		s.eval(`t.size`).ExpectBody("0")
+	}
+}
