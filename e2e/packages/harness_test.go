@@ -74,10 +74,10 @@ func (s *service) govern(t testing.TB, args ...string) (string, error) {
 	return stderr, nil
 }
 
-// deploy returns what synod app deploy prints on standard error.
+// deploy returns what synod app deploy prints on standard error. It replaces an application with other tables.
 func (s *service) deploy(t testing.TB, dir string) (string, error) {
 	t.Helper()
-	return s.govern(t, "app", "deploy", dir)
+	return s.govern(t, "app", "deploy", dir, "--yes")
 }
 
 func (s *service) mustDeploy(t testing.TB, files map[string]string) {

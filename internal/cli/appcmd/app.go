@@ -147,8 +147,9 @@ application: they cannot run a deployed one. Also fails while a node is too old
 for the application; warns if it cannot learn a node's version.
 
 Says first what happens to the tables and jobs of synod:db, and warns of code
-that may not work on the stored rows. Without --yes, it refuses a table that
-lacks an upgrade or is known to get another key.
+that may not work on the stored rows. Without --yes, it stops if a table lacks an
+upgrade, gets another key or default, or is no longer declared, if a one-time
+job may run again, or if it cannot compare them with the deployed ones.
 
 If the key is kept elsewhere, --cert and --digest-out write a request to be
 signed; see synod proposal submit.`,
@@ -159,7 +160,7 @@ signed; see synod proposal submit.`,
 	as := c.Flags().StringArray("as", nil, propose.AsHelp+"; may be repeated to cast several votes")
 	off := propose.NewOffline(c)
 	propose.AddReasonFlags(c)
-	yes := c.Flags().BoolP("yes", "y", false, "propose even if a table's stored rows would be unreadable")
+	yes := c.Flags().BoolP("yes", "y", false, "propose even if stored rows would be unreadable or left behind, or a one-time job may run again")
 	load, encode := newLoadCheck(env, c), newEncoder(env, c)
 	c.RunE = func(cmd *cobra.Command, a []string) error {
 		built, err := bundle.Load(a[0])
@@ -180,7 +181,7 @@ signed; see synod proposal submit.`,
 
 // deploy proposes a bundle and has the members vote for it, or writes the
 // proposal for a key that is elsewhere. deployed is the present application, or nil if the caller has not read it.
-// Unless anyway is set, it refuses a bundle that could not read the stored rows.
+// Unless anyway is set, it stops where showMigration asks for a confirmation.
 func deploy(cmd *cobra.Command, n *command.Conn, p *command.Printer, off *propose.Offline, as []string, deployed *evidence.Application, bundleJSON []byte, what string, anyway bool) error {
 	body, err := client.ProposalBody(setApp(bundleJSON))
 	if err != nil {
@@ -190,7 +191,13 @@ func deploy(cmd *cobra.Command, n *command.Conn, p *command.Printer, off *propos
 		if err := noteNeeds(n.Env().Stderr, bundleJSON); err != nil {
 			return err
 		}
-		showMigration(cmd.Context(), n.Env(), deployed, bundleJSON)
+		if deployed == nil {
+			deployed = deployedIfNeeded(cmd.Context(), n, bundleJSON)
+		}
+		err = showMigration(cmd.Context(), n.Env(), deployed, bundleJSON)
+		if err != nil && !anyway {
+			return err
+		}
 		return off.Write(cmd, p, "members/proposals:create", client.Message{Kind: client.KindProposal, Payload: body})
 	}
 	ctx, c, done, err := n.Dial(cmd.Context())
@@ -212,10 +219,9 @@ func deploy(cmd *cobra.Command, n *command.Conn, p *command.Printer, off *propos
 		return hint.Add(errors.New("the nodes run a native application and ignore deployed JavaScript; nothing was proposed"),
 			"to change a native application, replace the nodes' binary. If it accepts JavaScript, deploy through its own endpoints (docs/develop/go.md)")
 	}
-	unreadable := showMigration(cmd.Context(), n.Env(), deployed, bundleJSON)
-	if unreadable != "" && !anyway {
-		return hint.Add(fmt.Errorf("the new code could not read the stored rows of %s; nothing was proposed", unreadable),
-			"add the missing upgrade, or copy the rows to a new table with the new key. If the table is empty, or this undoes a wrong deployment, pass --yes")
+	err = showMigration(cmd.Context(), n.Env(), deployed, bundleJSON)
+	if err != nil && !anyway {
+		return err
 	}
 	prop, waits, err := propose.DecideAs(cmd, n, as, body)
 	if synod.HasStatus(err, http.StatusRequestEntityTooLarge) {

@@ -3,8 +3,11 @@ package appcmd
 import (
 	"context"
 	"encoding/json"
+	"errors"
+	"fmt"
 	"io"
 
+	"synod/internal/base/hint"
 	"synod/internal/cli/command"
 	"synod/internal/member/appdiff"
 	"synod/internal/script/bundle"
@@ -13,23 +16,60 @@ import (
 )
 
 // showMigration says what a bundle does to the tables and jobs of the deployed application, which is nil if it
-// is not known. It returns the tables whose rows the bundle could not read; see appdiff.Migration.Unreadable.
-func showMigration(ctx context.Context, env *command.Env, deployed *evidence.Application, bundleJSON []byte) string {
-	var b bundle.Bundle
-	var proposed *evidence.Application
-	err := json.Unmarshal(bundleJSON, &b) // not Parse, because a rollback must stay possible
-	if err == nil {
-		proposed, err = appdiff.FromBundle(&b)
-	}
-	switch {
-	case err != nil:
+// is not known. It returns an error if that needs the developer's confirmation.
+func showMigration(ctx context.Context, env *command.Env, deployed *evidence.Application, bundleJSON []byte) error {
+	proposed, err := applicationOf(bundleJSON)
+	if err != nil {
 		command.Warn(env, "the bundle cannot be described, so it is not known what happens to tables and jobs: %s", err)
-	case deployed != nil:
-		migration := appdiff.PlanMigration(ctx, deployed, proposed)
-		_, _ = io.WriteString(env.Stderr, migration.Text())
-		return migration.Unreadable()
-	case proposed.Modules[db.Module] != "":
-		_, _ = io.WriteString(env.Stderr, "note: the tables were not compared with those of the deployed application; synod app diff does that\n")
+		return notCompared()
 	}
-	return ""
+	if deployed == nil && proposed.Modules[db.Module] != "" {
+		return notCompared()
+	}
+	if deployed == nil {
+		return nil
+	}
+	migration := appdiff.PlanMigration(ctx, deployed, proposed)
+	_, _ = io.WriteString(env.Stderr, migration.Text())
+	unreadable := migration.Unreadable()
+	if unreadable != "" {
+		return hint.Add(fmt.Errorf("the new code could not read the stored rows of %s; nothing was proposed", unreadable),
+			"add the missing upgrade, or copy the rows to a new table with the new key. If the table is empty, or this undoes a wrong deployment, pass --yes")
+	}
+	risks := migration.Risks()
+	if risks != "" {
+		return hint.Add(fmt.Errorf("the deployment needs your confirmation: %s; nothing was proposed", risks),
+			"a service knows tables and jobs by their names, so keep the old ones. If the change is meant, or the table is empty, pass --yes")
+	}
+	return nil
+}
+
+func notCompared() error {
+	return hint.Add(errors.New("the tables and jobs were not compared with the deployed ones; nothing was proposed"),
+		"name a node that responds with --url. Or run synod app diff where one does, and then pass --yes")
+}
+
+// applicationOf does not use bundle.Parse, because a rollback must stay possible.
+func applicationOf(bundleJSON []byte) (*evidence.Application, error) {
+	var b bundle.Bundle
+	err := json.Unmarshal(bundleJSON, &b)
+	if err != nil {
+		return nil, err
+	}
+	return appdiff.FromBundle(&b)
+}
+
+// deployedIfNeeded is for a proposal that is signed elsewhere. Only a bundle with tables or jobs needs a node for that.
+func deployedIfNeeded(ctx context.Context, n *command.Conn, bundleJSON []byte) *evidence.Application {
+	proposed, _ := applicationOf(bundleJSON) // showMigration reports the error
+	if proposed == nil || proposed.Modules[db.Module] == "" {
+		return nil
+	}
+	ctx, c, done, err := n.Dial(ctx)
+	if err != nil {
+		command.Warn(n.Env(), "the deployed application cannot be read: %s", err)
+		return nil
+	}
+	defer done()
+	return readDeployed(ctx, n.Env(), c)
 }

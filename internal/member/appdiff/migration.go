@@ -25,6 +25,7 @@ type Migration struct {
 	Warnings []string `json:"warnings"`
 
 	unreadable []string // the tables of Unreadable
+	risks      []string // see Risks
 }
 
 // PlanMigration loads both applications, and compares their tables and jobs. It returns nil if there is
@@ -39,7 +40,9 @@ func PlanMigration(ctx context.Context, before, after *evidence.Application) *Mi
 	m := &Migration{Changes: []string{}, Warnings: []string{}}
 	old := m.describe(ctx, "deployed", before)
 	next := m.describe(ctx, "new", after)
-	if old != nil && next != nil {
+	if old == nil || next == nil {
+		m.risk("its tables and jobs cannot be compared with the deployed ones")
+	} else {
 		m.compareTables(old.Tables, next.Tables)
 		if old.UsedStore || next.UsedStore {
 			m.unreadable = nil // a node may declare other tables
@@ -81,6 +84,19 @@ func (m *Migration) Unreadable() string {
 		return ""
 	}
 	return listOf(slices.Compact(slices.Clone(m.unreadable)))
+}
+
+// Risks says what the deployment may do that is more often a mistake than meant: run a job again, or leave rows
+// behind. It returns "" if there is nothing. m may be nil.
+func (m *Migration) Risks() string {
+	if m == nil {
+		return ""
+	}
+	return listOf(m.risks)
+}
+
+func (m *Migration) risk(format string, args ...any) {
+	m.risks = append(m.risks, fmt.Sprintf(format, args...))
 }
 
 func (m *Migration) change(format string, args ...any) {
@@ -130,6 +146,13 @@ func (m *Migration) compareJobs(old, next *unittest.Description) {
 	}
 	if len(gone) > 0 && len(added) > 0 {
 		m.warn("one-time jobs are added while others are removed (%s). A job that was only renamed runs again", listOf(gone))
+		m.risk("the one-time job %s may run again as %s", listOf(gone), listOf(added))
+	}
+	for _, job := range next.Jobs {
+		if job.Every > 0 && slices.Contains(known, unittest.Job{Name: job.Name}) {
+			m.warn("the one-time job %s gets a period, so it runs again", label(job.Name))
+			m.risk("the one-time job %s would run again", label(job.Name))
+		}
 	}
 }
 

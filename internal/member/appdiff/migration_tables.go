@@ -1,6 +1,7 @@
 package appdiff
 
 import (
+	"bytes"
 	"slices"
 	"strconv"
 	"strings"
@@ -21,8 +22,10 @@ func (m *Migration) compareTables(before, after []unittest.Table) {
 			m.change("%s is new", table)
 		case !has:
 			m.warn("%s is left behind: its rows stay stored, but the new code does not declare it. A table of another name does not get them", table)
+			m.risk("the rows of %s would be left behind", table)
 		default:
 			m.compareVersions(table, was, is)
+			m.compareDefaults(table, was, is)
 			m.compareKeys(table, was, is)
 			m.compareViews(table, was, is)
 		}
@@ -66,8 +69,53 @@ func (m *Migration) compareVersions(table string, was, is unittest.Table) {
 // adoptsRows reports whether a table upgrades the rows of code without synod:db.
 func adoptsRows(t unittest.Table) bool { return slices.Contains(t.Upgrades, 0) }
 
+func (m *Migration) compareDefaults(table string, was, is unittest.Table) {
+	if was.Version != is.Version {
+		return // the upgrade gets the old defaults
+	}
+	for _, field := range changedDefaults(was, is) {
+		switch {
+		case was.Defaults[field] == nil:
+			m.change("%s: rows that lack the field %s get its default", table, label(field))
+		case is.Defaults[field] == nil:
+			m.warn("%s loses the default of %s, so the rows that were stored without this field lack it again", table, label(field))
+		default:
+			m.warn("%s gets another default of %s, on which stored rows depend. Raise its version, and add upgrade[%d]", table, label(field), is.Version)
+			m.unreadable = append(m.unreadable, table)
+		}
+	}
+}
+
+// changedDefaults returns the fields whose default is new, removed or another.
+func changedDefaults(was, is unittest.Table) []string {
+	return slices.DeleteFunc(names(was.Defaults, is.Defaults), func(field string) bool {
+		return bytes.Equal(was.Defaults[field], is.Defaults[field])
+	})
+}
+
+// readsOneOf reports whether a view may depend on one of some fields.
+func readsOneOf(v unittest.View, fields []string) bool {
+	for _, selector := range v.Selectors {
+		if selector.Function != "" && len(fields) > 0 {
+			return true
+		}
+		for _, path := range selector.Fields {
+			field, _, _ := strings.Cut(path, ".")
+			if slices.Contains(fields, field) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+func hasOtherSource(was, is unittest.Table) bool { return is.Source == "" || was.Source != is.Source }
+
 func (m *Migration) compareKeys(table string, was, is unittest.Table) {
 	if was.TextKey == is.TextKey && sameSelector(was.Key, is.Key) {
+		if is.KeyNeedsSource && hasOtherSource(was, is) {
+			m.change("%s: its key function may use code that has changed. New rows, keys without a row, and lists are NotReady until its job has checked all rows", table)
+		}
 		return
 	}
 	meanwhile := "All calls of the table are NotReady until its job has checked that"
@@ -99,7 +147,8 @@ func (m *Migration) compareViews(table string, was, is unittest.Table) {
 	old := byName(was.Views, idOf)
 	next := byName(is.Views, idOf)
 	newFormat := was.Version != is.Version || adoptsRows(was) != adoptsRows(is)
-	var waiting, serving []string
+	newDefaults := changedDefaults(was, is)
+	var waiting []string
 	for _, id := range names(old, next) {
 		before, had := old[id]
 		after, has := next[id]
@@ -112,18 +161,17 @@ func (m *Migration) compareViews(table string, was, is unittest.Table) {
 		case before.Unique != after.Unique || !slices.EqualFunc(before.Selectors, after.Selectors, sameSelector):
 			m.change("%s: %s is changed", table, viewText(after))
 			waiting = append(waiting, label(id))
-		case newFormat:
+		case newFormat, readsOneOf(after, newDefaults), hasFunctions(after) && hasOtherSource(was, is):
 			waiting = append(waiting, label(id))
-		case slices.ContainsFunc(after.Selectors, func(s unittest.Selector) bool { return s.Function != "" }):
-			serving = append(serving, label(id))
 		}
 	}
 	if len(waiting) > 0 {
 		m.change("%s: NotReady until its job has been through all rows: %s", table, listOf(waiting))
 	}
-	if len(serving) > 0 {
-		m.change("%s: its job verifies what functions define, which can be read meanwhile: %s", table, listOf(serving))
-	}
+}
+
+func hasFunctions(v unittest.View) bool {
+	return slices.ContainsFunc(v.Selectors, func(s unittest.Selector) bool { return s.Function != "" })
 }
 
 func sameSelector(a, b unittest.Selector) bool {

@@ -17,7 +17,7 @@ import (
 
 // declaring returns an application with one module, as the build would end it.
 func declaring(code string) *evidence.Application {
-	source := `import { job, table, __nameJobs } from "synod/db.js"; import * as own from "a.js"; const same = (r) => r;` + code + ";__nameJobs(own)"
+	source := `import { job, table, __nameJobs, __noteModule } from "synod/db.js"; import * as own from "a.js"; const same = (r) => r;` + code + ";__nameJobs(own)"
 	return &evidence.Application{
 		Endpoints: map[string]map[string]string{"GET /a": {"js_module": `"/a.js"`}},
 		Modules:   map[string]string{"a.js": source, db.Module: testkit.Must(bundle.DBSource())},
@@ -71,8 +71,7 @@ func TestMigrationOfTablesAndJobs(t *testing.T) {
 		"migration: table b: the index by.gone is removed",
 		"migration: table b: the unique index by.once is changed",
 		"migration: table b: the sum sums.s is changed",
-		"migration: table b: NotReady until its job has been through all rows: by.added, by.once, sums.s",
-		"migration: table b: its job verifies what functions define, which can be read meanwhile: by.code",
+		"migration: table b: NotReady until its job has been through all rows: by.added, by.code, by.once, sums.s",
 		`migration: table "f2\nwarning: \u202e" is new`,
 		"migration: table g: version 1 -> 1125899906842624",
 		"migration: job refill will run once",
@@ -85,6 +84,49 @@ func TestMigrationOfTablesAndJobs(t *testing.T) {
 		"warning: one-time jobs are added while others are removed (fill)",
 	)
 	wantLines(t, PlanMigration(t.Context(), declaring(`table("a", { key: ["id"] })`), declaring(`table("a", { key: ["id"] }); 1`)))
+}
+
+func TestMigrationOfDefaultsAndSources(t *testing.T) {
+	tier.Check(t)
+	const tables = `__noteModule("same");
+		table("a", { key: ["id"], indexes: { id: ["id"], s: ["s.t"] }, defaults: %s });
+		table("b", { key: (r) => same(r.id), indexes: { f: (r) => r.x } });
+		table("c", { key: ["id"], defaults: { n: %d } });
+		__noteModule("%[2]d");
+		table("d", { key: (r) => same(r.id), indexes: { f: (r) => r.x, id: ["id"] } })`
+	m := PlanMigration(t.Context(), declaring(fmt.Sprintf(tables, "{ gone: 1 }", 1)), declaring(fmt.Sprintf(tables, "{ s: { t: 1 } }", 2)))
+	wantLines(t, m,
+		"migration: table a: rows that lack the field s get its default",
+		"migration: table a: NotReady until its job has been through all rows: by.s",
+		"migration: table d: its key function may use code that has changed",
+		"migration: table d: NotReady until its job has been through all rows: by.f",
+		"warning: table a loses the default of gone",
+		"warning: table c gets another default of n",
+	)
+	if m.Unreadable() != "table c" || m.Risks() != "" {
+		t.Errorf("got %q and %q, want only the table c", m.Unreadable(), m.Risks())
+	}
+}
+
+func TestRisksOfADeployment(t *testing.T) {
+	tier.Check(t)
+	const (
+		table = `table("a", { key: ["id"] });`
+		pay   = `export const pay = job({}, same);`
+	)
+	for after, want := range map[string]string{
+		table: "",
+		table + pay + `table("b", { key: ["id"] }); export const other = job({}, same)`: "",
+		`table("b", { key: ["id"] });` + pay:                                            "the rows of table a would be left behind",
+		table + `export const payAll = job({}, same)`:                                   "the one-time job pay may run again as payAll",
+		table + `export const pay = job({ every: "1d" }, same)`:                         "the one-time job pay would run again",
+		"null.x": "its tables and jobs cannot be compared with the deployed ones",
+	} {
+		got := PlanMigration(t.Context(), declaring(table+pay), declaring(after)).Risks()
+		if got != want {
+			t.Errorf("%s: got %q, want %q", after, got, want)
+		}
+	}
 }
 
 func TestOnlyCertainLossesMakeATableUnreadable(t *testing.T) {

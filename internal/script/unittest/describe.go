@@ -35,6 +35,10 @@ type Table struct {
 	TextKey  bool
 	Key      Selector
 	Views    []View
+	Defaults map[string]json.RawMessage
+	// Source is a digest of all that its functions may use. KeyNeedsSource reports that the key may use more than the row.
+	Source         string
+	KeyNeedsSource bool
 }
 
 // View is an index or a sum.
