@@ -84,9 +84,8 @@ func TestRecipesDoWhatTheySay(t *testing.T) {
 		t.Errorf("got %s for the digest of the document and its salt", found)
 	}
 
-	// This handler does not decode its parameter, and neither does the node.
 	found = user(200, "POST", fmt.Sprintf("/lookups/%%%x%s", hexDigest[0], hexDigest[1:]), "")
-	if string(found) != `{"found":false}` {
+	if string(found) != `{"found":true}` {
 		t.Errorf("got %s for a digest with an escape", found)
 	}
 

@@ -26,8 +26,8 @@ func TestTemplatesOpenStoredData(t *testing.T) {
 			dir := projectWithoutTests(t, strings.TrimSuffix(filepath.Base(recording), ".json"))
 			version := strings.TrimPrefix(filepath.Base(filepath.Dir(recording)), "release-")
 			hasTextKey := !slices.Contains(promises.Since("0.5.0"), version)
-			if filepath.Base(recording) == "notes.json" && hasTextKey {
-				restoreTextKey(t, filepath.Join(dir, "src", "app.ts"))
+			if filepath.Base(recording) == "notes.json" {
+				restoreKeys(t, filepath.Join(dir, "src", "app.ts"), hasTextKey)
 			}
 			for name, from := range map[string]string{
 				"recorded.json":  recording,
@@ -41,10 +41,14 @@ func TestTemplatesOpenStoredData(t *testing.T) {
 	}
 }
 
-// restoreTextKey gives the default template the key that projects from 0.4.0 and earlier have. A table cannot change its key.
-func restoreTextKey(t *testing.T, file string) {
+// restoreKeys gives the default template the keys that earlier projects have, since a table cannot change them.
+// Up to 0.6.0, an ID is not decoded. Up to 0.4.0, it is stored as a text.
+func restoreKeys(t *testing.T, file string, hasTextKey bool) {
 	t.Helper()
-	source := strings.Replace(harness.ReadText(t, file), `key: ["id"]`, `textKey: (note) => note.id`, 1)
+	source := strings.ReplaceAll(harness.ReadText(t, file), "request.pathParams", "request.params")
+	if hasTextKey {
+		source = strings.Replace(source, `key: ["id"]`, `textKey: (note) => note.id`, 1)
+	}
 	testkit.NoError(t, os.WriteFile(file, []byte(source), 0o600))
 }
 

@@ -61,7 +61,7 @@ func (p *Plan) application(b *bundle.Bundle) (err error) {
 		p.add(Members, "application", "deploy a corrected version: %s", fault)
 	}
 	if slices.ContainsFunc(b.Modules, func(m bundle.Module) bool { return strings.Contains(m.Source, ".query") }) {
-		p.add(Members, "application", "request.query arrives decoded, as up to CCF 7.0.9. If the application was written for a later release, set x-synod-raw-query (docs/develop/javascript.md#read-the-query)")
+		p.add(Members, "application", "request.query arrives decoded, as up to CCF 7.0.9. If the application was written for a later release, set x-synod-raw-query (docs/develop/javascript.md#read-the-path-and-the-query)")
 	}
 	if len(faults) == 0 {
 		p.add(Works, "application", "its endpoints are valid, and its modules (%d) call no function of ccf that Synod lacks", len(b.Modules))

@@ -41,7 +41,7 @@ export const createRequest = write(call => {
 
 export const listRequests = read(call => {
   const you = caller(call.user)
-  const { items, next } = lists.page(you.organisation, call.query.get('before'))
+  const { items, next } = lists.page(you.organisation, call.queryParams.get('before'))
   return { body: { you, requests: items.map(({ item }) => view(requests.get(item)!)), next } }
 })
 
@@ -82,7 +82,7 @@ export const getApproval = read(call => {
 /** The request in the path. For other organisations it does not exist. */
 function find(call: Call): { you: Person; request: ChangeRequest } {
   const you = caller(call.user)
-  const request = requests.get(call.params.id)
+  const request = requests.get(call.pathParams.id)
   if (!request?.policy.organisations.includes(you.organisation)) {
     throw notFound(`${you.organisation} has no request with this ID.`)
   }

@@ -1,5 +1,5 @@
 // A register in which banks reserve and finance invoices, so that no invoice is financed twice.
-import { type Change, Conflict, endpoint, Invalid, job, table } from 'synod:db'
+import { type Change, Conflict, type DecodedRequest, endpoint, Invalid, job, table } from 'synod:db'
 
 const RESERVATION_MS = 48 * 60 * 60 * 1000
 
@@ -36,8 +36,8 @@ function bankOf(request: EndpointRequest, roles: unknown[]): string | undefined 
 const WRITERS = ['clerk']
 const READERS = ['clerk', 'auditor']
 
-function allow(roles: string[], handler: (bank: string, request: EndpointRequest) => EndpointResponse) {
-  return endpoint((request: EndpointRequest) => {
+function allow(roles: string[], handler: (bank: string, request: DecodedRequest) => EndpointResponse) {
+  return endpoint((request: DecodedRequest) => {
     const bank = bankOf(request, roles)
     if (bank !== undefined) return handler(bank, request)
     const message = `Your user's data needs a "bank", and the "role" ${roles.join(' or ')}. Ask the members.`
@@ -72,8 +72,8 @@ export const reserve = allow(WRITERS, (bank, request) => {
   return { statusCode: 201, body: invoice }
 })
 
-export const finance = allow(WRITERS, (bank, { params }) => {
-  const invoice = invoices.get([bank, params.seller, params.number])
+export const finance = allow(WRITERS, (bank, { pathParams }) => {
+  const invoice = invoices.get([bank, pathParams.seller, pathParams.number])
   if (invoice?.state !== 'reserved' || hasLapsed(invoice)) {
     throw new Conflict('Your bank has no open reservation of this invoice.')
   }
@@ -86,12 +86,11 @@ export const expire = job({ every: '1m' }, () => {
   return { more: cursor !== undefined }
 })
 
-function pageOf(bank: string, request: EndpointRequest) {
-  const query = new URLSearchParams(request.query)
-  const order = query.get('order') ?? 'asc'
+function pageOf(bank: string, { queryParams }: DecodedRequest) {
+  const order = queryParams.get('order') ?? 'asc'
   if (order !== 'asc' && order !== 'desc') throw new Invalid('"order" must be asc or desc.')
-  const limit = Number(query.get('limit') ?? 50)
-  return { prefix: [bank], reverse: order === 'desc', limit, after: query.get('after') }
+  const limit = Number(queryParams.get('limit') ?? 50)
+  return { prefix: [bank], reverse: order === 'desc', limit, after: queryParams.get('after') }
 }
 
 export const list = allow(READERS, (bank, request) => ({ body: invoices.by.due.list(pageOf(bank, request)) }))

@@ -1,5 +1,5 @@
 // Wrappers for handlers: they find the caller and the body, and turn an HttpError or a DbError into a response.
-import { DbError } from 'synod:db'
+import { type DecodedRequest, endpoint, type QueryParams } from 'synod:db'
 import type * as ccfapp from '@microsoft/ccf-app'
 import { ccf } from '@microsoft/ccf-app/global'
 import { badRequest, HttpError, unauthorized } from './errors'
@@ -14,9 +14,8 @@ export interface User {
 
 export interface Call {
   request: ccfapp.Request
-  params: Record<string, string>
-  /** The first value of each name. */
-  query: Map<string, string>
+  pathParams: Record<string, string>
+  queryParams: QueryParams
   user: User
   bytes(): ArrayBuffer
   text(): string
@@ -36,14 +35,14 @@ export const open = (handler: Handler<Omit<Call, 'user'>>) =>
   responding(request => handler(callOf(request, () => request.body.arrayBuffer())))
 
 function responding(handler: ccfapp.EndpointFn): ccfapp.EndpointFn {
-  return request => {
+  return endpoint((request: ccfapp.Request) => {
     try {
       return handler(request)
     } catch (error) {
-      if (!(error instanceof HttpError || error instanceof DbError)) throw error
+      if (!(error instanceof HttpError)) throw error
       return { statusCode: error.status, body: { error: { code: error.code, message: error.message } } }
     }
-  }
+  }) as ccfapp.EndpointFn
 }
 
 function userCall(request: ccfapp.Request, once: boolean): Call {
@@ -61,16 +60,8 @@ function userCall(request: ccfapp.Request, once: boolean): Call {
 
 function callOf(request: ccfapp.Request, bytes: () => ArrayBuffer): Omit<Call, 'user'> {
   const text = () => textOf(bytes())
-  return { request, params: request.params, query: queryOf(request.query), bytes, text, json: () => jsonOf(text()) }
-}
-
-function queryOf(query: string): Map<string, string> {
-  const values = new Map<string, string>()
-  for (const part of query.split('&')) {
-    const [name, ...value] = part.split('=')
-    if (name !== '' && !values.has(name)) values.set(name, value.join('='))
-  }
-  return values
+  const { pathParams, queryParams } = request as unknown as DecodedRequest
+  return { request, pathParams, queryParams, bytes, text, json: () => jsonOf(text()) }
 }
 
 function textOf(bytes: ArrayBuffer): string {

@@ -51,18 +51,22 @@ function parse(line: ArrayBuffer): Intent | undefined {
   }
 }
 
-// A node decodes the query, unless the endpoint has x-synod-raw-query.
+// A browser may encode more of a query than the page has. But a=b%26c must not pass for a=b&c.
 function names(signed: string, request: ccfapp.Request): boolean {
   const [path, ...rest] = signed.split('?')
-  const query = rest.join('?')
+  // The types of ccf-app lack getRawQuery.
+  const sent = (ccf.rpc as unknown as { getRawQuery(): string }).getRawQuery()
   try {
-    return path === request.path && (query === request.query || decodeQuery(query) === request.query)
+    return path === request.path && meaningOf(rest.join('?')) === meaningOf(sent)
   } catch {
     return false
   }
 }
 
-const decodeQuery = (query: string) => decodeURIComponent(query.replace(/\+/g, ' '))
+function meaningOf(query: string): string {
+  const pairs = query.replace(/\+/g, ' ').split('&')
+  return JSON.stringify(pairs.map(pair => pair.split('=').map(decodeURIComponent)))
+}
 
 function serviceID(): string | undefined {
   const info = ccf.kv['public:ccf.gov.service.info'].get(new ArrayBuffer(8))

@@ -1,4 +1,7 @@
 // Tables, indexes, sums and jobs. The reference is docs/reference/db.md.
+// A project's types of the ccf object give this its members.
+interface EndpointRequest {}
+
 declare module 'synod:db' {
   export type KeyPart = string | number | boolean | Uint8Array | ArrayBuffer
   export type Tuple = readonly KeyPart[]
@@ -243,7 +246,21 @@ declare module 'synod:db' {
   /** Declares a job. Export it from a module that app.json names: the export's name is the job's. */
   export function job<Cursor = string>(options: JobOptions, step: Step<Cursor>): () => Promise<Reply>
 
-  /** Returns a handler that responds to a DbError with its status, code and message. */
+  export interface QueryParams {
+    /** The first value of a name. */
+    get(name: string): string | undefined
+    getAll(name: string): string[]
+    has(name: string): boolean
+  }
+
+  /** The request that a handler of `endpoint` gets. Reading a member that is wrongly encoded throws Invalid. */
+  export interface DecodedRequest extends EndpointRequest {
+    /** The parameters in the path, such as id in `/notes/{id}`. */
+    readonly pathParams: Record<string, string>
+    readonly queryParams: QueryParams
+  }
+
+  /** Returns a handler that decodes the path and the query, and responds to a DbError with its status, code and message. */
   export function endpoint<Arguments extends unknown[] = [request: Untyped], Result = unknown>(
     handler: (...values: Arguments) => Result,
   ): (...values: Arguments) => Result extends Promise<infer Value> ? Promise<Value | Reply> : Result | Reply

@@ -39,9 +39,9 @@ export const openRows = write(call => {
 
 export const openedRows = read(call => {
   const regulator = caller(call, 'regulator')
-  const opening = openings.get(regulator.key, call.params.opening)
+  const opening = openings.get(regulator.key, call.pathParams.opening)
   if (!opening) throw notFound('You have no opening with this number.')
-  needCommitted(openings.writtenAt(regulator.key, call.params.opening), 'The record of this opening')
+  needCommitted(openings.writtenAt(regulator.key, call.pathParams.opening), 'The record of this opening')
   const round = roundNamed(opening.round)
   const bankKey = bankKeyIn(round, opening.bank)
   if (submissions(round).get(bankKey)?.version !== opening.version) {
@@ -59,7 +59,7 @@ export const ownOpenings = read(call => {
   if (call.request.headers['x-synod-consistency'] !== 'linearizable') {
     throw badRequest('Send the header x-synod-consistency: linearizable. Without it, new openings could be missing.')
   }
-  const { items } = openings.page(key, call.query.get('before'))
+  const { items } = openings.page(key, call.queryParams.get('before'))
   const body: Opening[] = items.map(({ number, item }) => ({ opening: number, ...item }))
   return { body }
 })

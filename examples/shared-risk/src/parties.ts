@@ -42,7 +42,7 @@ export const maySee = (party: Caller, round: Round) => !party.sample || round.sa
 /** The round in the path, if the caller may see it. */
 export function roundOf(call: Call): Round {
   const party = caller(call)
-  const round = roundNamed(call.params.round)
+  const round = roundNamed(call.pathParams.round)
   if (!maySee(party, round)) throw forbidden(`The round ${round.round} is real. A sample bank needs a sample round.`)
   return round
 }

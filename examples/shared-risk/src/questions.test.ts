@@ -112,7 +112,7 @@ test('no answer leaves before its payment is committed', () => {
   closedRound({}, some(3))
   const asked = ask(b0, {}).json()
   expect(Object.keys(asked)).toEqual(['answer', 'repeated'])
-  const request = { caller: { policy: 'user_cert', ...b0.user }, params: { round: 'Q1', ...asked }, query: '' }
+  const request = { caller: { policy: 'user_cert', ...b0.user }, params: { round: 'Q1', answer: asked.answer } }
   const { view, seqno } = ccf.consensus.getLastCommittedTxId()
   expect(JSON.stringify(answer(request as never))).toContain('"groups"')
   ccf.consensus.getLastCommittedTxId = () => ({ view, seqno: seqno - 1 })

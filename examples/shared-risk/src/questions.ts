@@ -68,7 +68,7 @@ function answerOf(round: Round, id: string, paid: Paid): Answer {
 
 export const answer = read(call => {
   const round = roundOf(call)
-  const id = call.params.answer
+  const id = call.pathParams.answer
   const paid = questions(round).get(id)
   if (!paid) throw notFound('There is no such answer in this round. Ask the question again.')
   needCommitted(answers(round).getVersionOfPreviousWrite(id), 'The payment for this answer')

@@ -25,10 +25,15 @@ export const submit = write(call => {
   if (!earlier && submissions(round).size >= banksMax) {
     throw conflict(`The round has ${banksMax} banks, which is the maximum.`)
   }
-  const mark = call.query.get('decimal')
+  const mark = call.queryParams.get('decimal')
   if (mark !== undefined && mark !== 'point' && mark !== 'comma') throw badRequest('decimal must be point or comma.')
 
-  const file = readExposures(round, call.bytes(), mark && (mark === 'point' ? '.' : ','), call.query.get('encoding'))
+  const file = readExposures(
+    round,
+    call.bytes(),
+    mark && (mark === 'point' ? '.' : ','),
+    call.queryParams.get('encoding'),
+  )
   const version = (earlier?.version ?? withdrawn(round).get(bank.key) ?? 0) + 1
   submissions(round).set(bank.key, { bank: bank.name, version })
   rows(round).set(bank.key, file.rows)

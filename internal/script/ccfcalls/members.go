@@ -24,7 +24,7 @@ const (
 	generateEcdsaKeyPair generateRsaKeyPair gov gov.validateConstitution isValidX509CertBundle isValidX509CertChain
 	jsonCompatibleToBuf kv pemToId strToBuf tcbHexToPolicy wrapKey`
 	endpoints = `
-	attestation attestation.verify keyAgreement keyAgreement.ecdh rpc.holdUntilCommitted
+	attestation attestation.verify keyAgreement keyAgreement.ecdh rpc.getRawQuery rpc.holdUntilCommitted
 	consensus consensus.getLastCommittedTxId consensus.getStatusForTxId consensus.getViewForSeqno historical
 	historical.dropCachedStates historical.getStateRange rpc rpc.setApplyWrites rpc.setClaimsDigest rpc.setFinalHeader
 	rows1 rows1.decode rows1.encode rows1.json rows1.page rows1.store rows1.trial rows1.visit rows1.write

@@ -56,7 +56,7 @@ const (
 	generateEcdsaKeyPair/1 generateRsaKeyPair/1 gov gov.validateConstitution/1 isValidX509CertBundle/1
 	isValidX509CertChain/2 jsonCompatibleToBuf/1 kv pemToId/1 strToBuf/1 tcbHexToPolicy/2 wrapKey/3`
 	membersOfApps = `
-	attestation attestation.verify/3 keyAgreement keyAgreement.ecdh/2 rpc.holdUntilCommitted/0
+	attestation attestation.verify/3 keyAgreement keyAgreement.ecdh/2 rpc.getRawQuery/0 rpc.holdUntilCommitted/0
 	consensus consensus.getLastCommittedTxId/0 consensus.getStatusForTxId/2 consensus.getViewForSeqno/1 historical
 	historical.dropCachedStates/1 historical.getStateRange/4 rpc rpc.setApplyWrites/1 rpc.setClaimsDigest/1 rpc.setFinalHeader/2
 	rows1 rows1.decode/1 rows1.encode/1 rows1.json/1 rows1.page/6 rows1.store/5 rows1.trial/3 rows1.visit/4 rows1.write/4

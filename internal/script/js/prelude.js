@@ -165,7 +165,7 @@
   if (kind === 'hosted') globalThis.callHost = fn('host.call', 'callHost');
   if (kind !== 'app' && kind !== 'unit' && kind !== 'hosted') return undefined;
 
-  ccf.rpc = part('rpc', 'holdUntilCommitted', 'setApplyWrites', 'setClaimsDigest', 'setFinalHeader');
+  ccf.rpc = part('rpc', 'getRawQuery', 'holdUntilCommitted', 'setApplyWrites', 'setClaimsDigest', 'setFinalHeader');
   ccf.savepoint = part('savepoint', 'begin', 'end', 'hasPendingJobs');
   ccf.rows1 = part('rows1', 'json', 'encode', 'decode', 'write', 'store', 'trial', 'page', 'visit');
   ccf.symmetric = part('symmetric', 'digest', 'hmac', 'verifyHmac', 'hkdf', 'pbkdf2', 'encrypt', 'decrypt');

@@ -5,6 +5,13 @@ import "synod"
 // rpcOps are ccf.rpc and ccf.consensus
 // (CCF: src/js/extensions/ccf/rpc.cpp, consensus.cpp).
 var rpcOps = []hostOp{
+	{"rpc.getRawQuery", 0, func(v *vm, c *call, a args) (value, bool) {
+		v.effect()
+		if !a.want(0) {
+			return valExc, false
+		}
+		return owned(v.newString(c.app.Request.Query))
+	}},
 	{"rpc.setApplyWrites", 1, func(v *vm, c *call, a args) (value, bool) {
 		v.effect()
 		if !a.want(1) {

@@ -46,23 +46,23 @@ function registration(seqno: number) {
   return { statement, receipt: receiptOf(state) }
 }
 
-export const getReceipt = scitt(({ params }) => {
-  const { seqno, pending } = locate(params.txid)
-  if (pending) return { statusCode: 302, headers: { location: `/entries/${params.txid}`, 'retry-after': '1' } }
+export const getReceipt = scitt(({ pathParams }) => {
+  const { seqno, pending } = locate(pathParams.txid)
+  if (pending) return { statusCode: 302, headers: { location: `/entries/${pathParams.txid}`, 'retry-after': '1' } }
   return binary('application/scitt-receipt+cose', registration(seqno).receipt)
 })
 
 /** The transparent statement: the signed statement with its receipt in the unprotected header. */
-export const getStatement = scitt(({ params }) => {
-  const { statement, receipt } = registration(locate(params.txid).seqno)
+export const getStatement = scitt(({ pathParams }) => {
+  const { statement, receipt } = registration(locate(pathParams.txid).seqno)
   const transparent = writeSign1(readSign1(statement, 'The entry'), new Map([[label.receipts, [receipt]]]))
   return binary('application/scitt-statement+cose', transparent)
 })
 
 /** The IDs of committed entries between two sequence numbers, oldest first. */
-export const getEntryIds = json(({ params, query }) => {
-  const from = wholeNumber('from', params.from ?? query.get('from'), 0, ANY, 0)
-  const to = wholeNumber('to', query.get('to'), from, ANY, ANY)
+export const getEntryIds = json(({ pathParams, queryParams }) => {
+  const from = wholeNumber('from', pathParams.from ?? queryParams.get('from'), 0, ANY, 0)
+  const to = wholeNumber('to', queryParams.get('to'), from, ANY, ANY)
   const start = firstFrom(from)
   const end = firstFrom(Math.min(to, lastCommitted()) + 1)
   const stop = Math.min(end, start + IDS_PER_PAGE)

@@ -45,8 +45,8 @@ const coseKey = ({ kid, crv, x, y }: ReturnType<typeof serviceKeys>[number]) =>
 
 export const getKeys = scitt(() => binary('application/cbor', encode(serviceKeys().map(coseKey))))
 
-export const getKey = scitt(({ params }) => {
-  const key = serviceKeys().find(({ kid }) => kid === params.kid)
+export const getKey = scitt(({ pathParams }) => {
+  const key = serviceKeys().find(({ kid }) => kid === pathParams.kid)
   if (!key) throw notFound('The service has no key with this ID. /.well-known/scitt-keys lists all.')
   return binary('application/cbor', encode(coseKey(key)))
 })

@@ -15,7 +15,7 @@ export const unguard = (text: string) => (text[0] === "'" && notText.test(text) 
 const quoted = (text: string) => `"${guard(text).replace(/"/g, '""')}"`
 
 export function wantsCsv(call: Call): boolean {
-  const format = call.query.get('format') ?? 'json'
+  const format = call.queryParams.get('format') ?? 'json'
   if (format !== 'json' && format !== 'csv') throw badRequest('format must be json or csv.')
   return format === 'csv'
 }

@@ -1,4 +1,5 @@
-// endpoint wraps a handler: it refuses text that is not UTF-8, and turns the module's errors into responses.
+// endpoint wraps a handler: it decodes the path and the query, refuses text that is not UTF-8, and turns the module's errors into responses.
+import { addParameters } from './parameters'
 import { Invalid, replyTo } from './errors'
 
 interface Body {
@@ -10,6 +11,7 @@ interface Body {
 export function endpoint(handler: (...values: unknown[]) => unknown) {
   return (...values: unknown[]) => {
     try {
+      addParameters(values[0])
       guard((values[0] as { body?: Body } | undefined)?.body)
       const result = handler(...values)
       return result instanceof Promise ? result.catch(replyTo) : result

@@ -69,7 +69,7 @@ declare const ccf: {
   bufToJsonCompatible<T>(bytes: ArrayBuffer): T
   crypto: { digest(algorithm: 'SHA-256', data: ArrayBuffer): ArrayBuffer }
   savepoint: { begin(): void; end(keep: boolean): void; hasPendingJobs(): boolean }
-  rpc: { setApplyWrites(apply: boolean): void }
+  rpc: { getRawQuery(): string; setApplyWrites(apply: boolean): void }
 }
 
 interface Uint8Array {

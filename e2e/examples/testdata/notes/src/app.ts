@@ -13,7 +13,7 @@ const notesOf = (user: string): string[] => {
 export const home = page({ html, script })
 
 export const add = write(call => {
-  const note = (call.query.get('prefix') ?? '') + call.text()
+  const note = (call.queryParams.get('prefix') ?? '') + call.text()
   if (note === 'no') throw badRequest('Not this note.')
   ccf.kv.notes.set(ccf.strToBuf(call.user.id), ccf.jsonCompatibleToBuf([...notesOf(call.user.id), note]))
   return { statusCode: 204 }

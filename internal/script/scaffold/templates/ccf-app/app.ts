@@ -17,7 +17,10 @@ export function putNote(request: Request): Response {
   if (text === undefined) {
     return refuse(400, "InvalidInput", 'The body must be {"text": "…"}.');
   }
-  const id = request.params.id;
+  const id = idOf(request);
+  if (id === undefined) {
+    return refuse(400, "InvalidInput", "The path is not percent-encoded UTF-8.");
+  }
   const author = callerId(request);
   const before = notes.get(id);
   if (before !== undefined && before.author !== author) {
@@ -28,7 +31,8 @@ export function putNote(request: Request): Response {
 }
 
 export function getNote(request: Request): Response {
-  const note = notes.get(request.params.id);
+  const id = idOf(request);
+  const note = id === undefined ? undefined : notes.get(id);
   // Somebody else's note is not told apart from one that does not exist.
   if (note === undefined || note.author !== callerId(request)) {
     return refuse(404, "ResourceNotFound", "You have no such note.");
@@ -43,6 +47,15 @@ export function countNotes(): Response {
 // The endpoints admit users with a certificate only, so there is an ID.
 function callerId(request: Request): string {
   return (request.caller as unknown as { id: string }).id;
+}
+
+// The path's parameters arrive encoded, so one ID has several spellings.
+function idOf(request: Request): string | undefined {
+  try {
+    return decodeURIComponent(request.params.id);
+  } catch {
+    return undefined;
+  }
 }
 
 function textOf(request: Request): string | undefined {

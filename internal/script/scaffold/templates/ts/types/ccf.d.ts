@@ -120,6 +120,8 @@ declare const ccf: {
     ecdh(privateKey: string, publicKey: string): ArrayBuffer;
   };
   readonly rpc: {
+    /** The request's query as it was sent, without the question mark. */
+    getRawQuery(): string;
     /** Keeps the response until what the handler has written or read is committed, whatever timing the caller or the host has chosen. Not in CCF. */
     holdUntilCommitted(): void;
     /** Whether writes are applied if the status of the response is an error. */
@@ -289,7 +291,7 @@ interface EndpointRequest {
   readonly query: string;
   /** Header fields; names are in lower case. */
   readonly headers: Record<string, string>;
-  /** Parameters in the path, such as id in `/notes/{id}`. They are not decoded: use `decodeURIComponent`. */
+  /** Parameters in the path, such as id in `/notes/{id}`. They are not decoded: use `pathParams` of `endpoint` in `synod:db`. */
   readonly params: Record<string, string>;
   /** Body. */
   readonly body: { text(): string; json<T = unknown>(): T; arrayBuffer(): ArrayBuffer };
