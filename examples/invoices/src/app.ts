@@ -1,31 +1,8 @@
 // A register in which banks reserve and finance invoices, so that no invoice is financed twice.
-import { type Change, Conflict, type DecodedRequest, endpoint, Invalid, job, table } from 'synod:db'
+import { type Change, Conflict, type DecodedRequest, endpoint, Invalid, job } from 'synod:db'
+import { type Invoice, invoices } from './invoices'
 
 const RESERVATION_MS = 48 * 60 * 60 * 1000
-
-interface Invoice {
-  bank: string
-  seller: string
-  number: string
-  debtor: string
-  due: string
-  cents: number
-  state: 'reserved' | 'financed' | 'expired'
-  /** The end of the reservation, while there is one. */
-  until?: number
-}
-
-const invoices = table('invoices', {
-  key: (i: Invoice) => [i.bank, i.seller, i.number],
-  indexes: {
-    held: { key: i => (i.state === 'expired' ? undefined : [i.seller, i.number]), unique: true },
-    due: i => [i.bank, i.due],
-    deadline: i => i.until,
-  },
-  sums: {
-    monthly: { by: i => (i.state === 'financed' ? [i.bank, i.due.slice(0, 7)] : undefined), of: i => i.cents },
-  },
-})
 
 /** Only the members' votes change a user's data. */
 function bankOf(request: EndpointRequest, roles: unknown[]): string | undefined {
