@@ -133,7 +133,8 @@ func (s *salaryService) progress(b *testing.B, change map[string]any) (p map[str
 func (s *salaryService) sampleJob(b *testing.B) (perRow time.Duration) {
 	b.Helper()
 	s.samples++
-	place := hex.EncodeToString(testkit.Must(app.TupleCodec().Encode(app.Tuple{fmt.Sprint("company", s.samples%5), fmt.Sprint("e", s.samples/5)})))
+	place := hex.EncodeToString(testkit.Must(app.TupleCodec().Encode(app.Tuple{fmt.Sprint("company", s.samples%5), fmt.Sprint("e", 1+s.samples/5)})))
+	s.Write(func(tx app.Tx) { tx.Delete("salaries#state", []byte("progress")) }) // that of the previous sample
 	for range 2 {
 		s.step("table.salaries").ExpectBody(hasMore)
 		for s.progress(b, nil)["phase"] == "prepare" {
