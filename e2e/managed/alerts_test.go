@@ -70,6 +70,8 @@ func TestRealFaultsFireEachAlert(t *testing.T) {
 	covered = append(covered, "SynodClockWrong", "SynodClockNotSynchronized")
 	// Only a node on TDX has this fault. TestServiceOnTDXOutlivesATCBUpdate in internal/node has it and its metric.
 	covered = append(covered, "SynodTDXFirmwareNeedsAttention")
+	// Only an attached network has this condition. TestPartiesAttachTheirServers in e2e/seats has the fault.
+	covered = append(covered, "SynodHistoryUnproven")
 	var scenarios sync.WaitGroup
 	// The scenarios mostly wait, and t.Parallel would run only one for each CPU. With all at once, scrapes
 	// time out on a busy machine.

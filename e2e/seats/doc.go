@@ -5,7 +5,8 @@
 // does not drop the page cache. The test needs make build, but no root. make long also puts the hosts 150 ms
 // apart, at 10 Mbit/s, and cuts one off during a recovery, which needs access to /dev/net/tun.
 //
-// Reading order: guide_test.go (the life of the guide's service), faults_test.go (the second day), world_test.go
+// Reading order: guide_test.go (the life of the guide's service), faults_test.go (the second day), attach_test.go (the parties' servers),
+// world_test.go
 // (machines and network), service_test.go (what the tests ask and write).
 // promised_test.go recovers the files of each release, and upgrade_test.go runs the binaries of the last two.
 package seats

@@ -8,5 +8,6 @@
 // Begin with model (the types and their store), then provision (plan.go decides what to do
 // next for a network), azure (handle_network.go accepts a request), backup, telemetry and
 // portal. history, alerts, decisions and votes follow what networks do, and notify tells people.
+// attach follows the services that others run.
 // server puts them together as one process. Commands call it with armclient, and sign people in with login.
 package managed

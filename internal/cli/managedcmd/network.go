@@ -9,7 +9,7 @@ import (
 // NewNetwork makes the command synod network.
 func NewNetwork(env *command.Env, addActivation Activation) *cobra.Command {
 	return command.NewGroup("network", "Networks of a managed service: create, show, change, delete",
-		newNetworkCreate(env), newNetworkUp(env), newNetworkShow(env), newNetworkList(env), newNetworkUpdate(env), newNetworkDelete(env),
+		newNetworkCreate(env), newNetworkUp(env), newNetworkAttach(env), newNetworkShow(env), newNetworkList(env), newNetworkUpdate(env), newNetworkDelete(env),
 		newNetworkWait(env), newNetworkHealth(env), newNetworkEvents(env), newNetworkMetrics(env), newNetworkNodes(env), newNetworkRecover(env), newNetworkInvite(env), newNetworkJoin(env, addActivation), newNetworkCheckName(env),
 		newNetworkNotifications(env))
 }

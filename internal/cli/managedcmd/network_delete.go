@@ -28,6 +28,7 @@ deleted. Without --yes, the network's name must be typed on standard input.
 
 With --skip-final-backup, and on Kubernetes, there is no final backup. If other
 backups lack transactions, a warning then comes first, also with --yes.
+An attached network is only forgotten: its nodes run on.
 
 ` + azureCLIHelp,
 		Example: "  synod network delete bank --yes",

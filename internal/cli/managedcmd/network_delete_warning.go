@@ -46,6 +46,9 @@ func (n *control) deletionWarning(ctx context.Context, network string, skipsFina
 	if err != nil {
 		return "", 0
 	}
+	if net.Properties.Attached != nil {
+		return name + " is attached, so the server only forgets it. Its nodes run on, and its backups stay until you delete them", 0
+	}
 	if net.Properties.FinalBackupDays > 0 && !skipsFinal {
 		return keptDisksWarning(&net.Properties), net.Properties.FinalBackupDays
 	}

@@ -37,7 +37,7 @@ func newNetworkList(env *command.Env) *cobra.Command {
 			return err
 		}
 		columns := []string{"name", "group", "state", "nodes", "address"}
-		if slices.ContainsFunc(nets, func(net networkResource) bool { return net.Properties.Kind != "" }) {
+		if slices.ContainsFunc(nets, func(net networkResource) bool { return net.Properties.kind() != "" }) {
 			columns = append(columns, "kind")
 		}
 		fixed := len(columns)

@@ -133,7 +133,7 @@ code 1: someone must act.`,
 		}
 		if err == nil && len(wrong) > 0 {
 			err = fmt.Errorf("%s is not healthy: %s", net.Name, strings.Join(wrong, ", "))
-			if slices.ContainsFunc(props.Conditions, func(c model.Condition) bool { return c.Reason == model.ReasonQuorumLost }) {
+			if props.Attached == nil && slices.ContainsFunc(props.Conditions, func(c model.Condition) bool { return c.Reason == model.ReasonQuorumLost }) {
 				err = hint.Add(err, "if the lost nodes cannot return: synod network recover "+hint.Quote(net.Name))
 			} else if props.Waiting.ForPeople() && props.Waiting.For != model.WaitingForSuccessions {
 				err = hint.Add(err, props.waitsFor()+". Each runs: "+props.Waiting.Command)

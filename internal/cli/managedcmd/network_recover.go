@@ -81,7 +81,7 @@ Without --yes, the network's name must be typed on standard input.`,
 		case already:
 			fmt.Fprintf(env.Stderr, "%s is being recovered already%s.\n", net.Name, command.Prefixed(", and is ", net.Properties.waitsFor()))
 			*yes = true
-		case reason == model.ReasonPaused:
+		case reason == model.ReasonPaused, net.Properties.Attached != nil:
 			*yes = true // the server says what to do instead
 		default:
 			explainRecovery(env.Stderr, &net, r.Lost)

@@ -107,8 +107,11 @@ func healthyOf(healthy, wanted int) string {
 	return fmt.Sprintf("%d of %d healthy", healthy, wanted)
 }
 
-// kind is "private ledger" or "public ledger", or "" for other networks.
+// kind is "attached", "private ledger" or "public ledger", or "" for other networks.
 func (p *networkProperties) kind() string {
+	if p.Attached != nil {
+		return "attached"
+	}
 	return strings.TrimSpace(strings.ToLower(p.LedgerType) + " " + p.Kind)
 }
 

@@ -75,6 +75,8 @@ type Alert struct {
 	Severity string    `json:"severity"`
 	BeganAt  time.Time `json:"beganAt"`
 	EndedAt  time.Time `json:"endedAt,omitzero"`
+	// Attached says that others run the network's nodes, so that the rule's advice does not fit.
+	Attached bool `json:"attached,omitempty"`
 	// Told is stored once the notifier has the begin. In a View, it also needs a receiver that has accepted it.
 	Told bool `json:"told"`
 	// Delivery is set only in a View. It is a notify.Outcome, or silenced.
@@ -224,6 +226,7 @@ func (a *Alerts) follow(r telemetry.Rule, setting Setting, n model.Network, f fi
 	}
 	a.holds[key] = now
 	if i >= 0 {
+		a.state.Active[i].Text = f.text // it is stored with the next change
 		return false
 	}
 	since, known := a.pending[key]
@@ -240,7 +243,7 @@ func (a *Alerts) follow(r telemetry.Rule, setting Setting, n model.Network, f fi
 	}
 	a.state.Active = append(a.state.Active, Alert{
 		Rule: r.Name, Network: n.ID.Name, Instance: n.Instance(), Severity: f.severity, BeganAt: since.UTC(), Text: f.text,
-		Title: strings.ReplaceAll(r.Title, "{network}", n.ID.Name),
+		Title: strings.ReplaceAll(r.Title, "{network}", n.ID.Name), Attached: n.IsAttached(),
 	})
 	return true
 }
@@ -273,7 +276,11 @@ func (a *Alerts) tell(_ context.Context, now time.Time) (changed bool) {
 func (a *Alerts) send(one Alert, state string, now time.Time) bool {
 	text := one.Text
 	if i := slices.IndexFunc(telemetry.Rules, func(r telemetry.Rule) bool { return r.Name == one.Rule }); i >= 0 && state == notify.Began {
-		text = strings.TrimSpace(text + "\n\n" + strings.ReplaceAll(telemetry.Rules[i].Advice, "{network}", one.Network))
+		advice := telemetry.Rules[i].Advice
+		if one.Attached {
+			advice = "For the present state, run: synod network health {network}"
+		}
+		text = strings.TrimSpace(text + "\n\n" + strings.ReplaceAll(advice, "{network}", one.Network))
 	}
 	if state == notify.Ended && one.EndedAt.Before(one.BeganAt) {
 		text = "Its duration is unknown, because the clock was set back."
@@ -283,6 +290,9 @@ func (a *Alerts) send(one Alert, state string, now time.Time) bool {
 	link := ""
 	if a.o.Portal != "" {
 		link = strings.TrimSuffix(a.o.Portal, "/") + "/networks/" + one.Network + pages[one.Rule]
+	}
+	if one.Attached { // it has no page of incidents
+		link = strings.TrimSuffix(link, pages[one.Rule])
 	}
 	err := a.o.Notify(notify.Notification{
 		ID: one.notificationID(), State: state, Kind: notify.KindAlert,

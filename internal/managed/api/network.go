@@ -23,7 +23,22 @@ type Settings struct {
 	Kind             string        `json:"kind,omitempty"` // ledger, or missing
 	Curve            string        `json:"curve,omitempty" enum:"secp384r1,secp256r1"`
 	AfterReboot      reboot.Choice `json:"afterReboot,omitempty" enum:"Keepers,SealedResume,People"`
+	// Attached is set if others run the nodes. Only the action attach changes it.
+	Attached *Attached `json:"attached,omitempty"`
 	LedgerSettings
+}
+
+// Attached describes a network whose nodes others run.
+type Attached struct {
+	// HasFiles: the server can read the ledger files, and so make backups.
+	HasFiles bool `json:"hasFiles"`
+}
+
+func attachedOf(n model.Network) *Attached {
+	if !n.IsAttached() {
+		return nil
+	}
+	return &Attached{HasFiles: n.Desired.Attached.FilesURL != ""}
 }
 
 // SettingsOf returns the settings of a network, without secrets.
@@ -41,6 +56,7 @@ func SettingsOf(n model.Network) Settings {
 		Kind:             d.Kind,
 		Curve:            n.Curve(),
 		AfterReboot:      d.AfterReboot,
+		Attached:         attachedOf(n),
 		LedgerSettings:   LedgerSettings{d.Ledger.Type, d.Ledger.CertUsers, d.Ledger.EntraUsers},
 	}
 }

@@ -36,6 +36,7 @@ func (s *Server) describeBackups(ctx context.Context, backups []model.BackupReco
 			return err
 		}
 		b.NetworkDeleted = l.deleted != nil
+		b.NetworkAttached = l.attached
 		for _, status := range l.existing {
 			b.BlocksErasure = b.BlocksErasure || status.BlocksErasure(*b, deleted)
 			b.RestoreWarning = cmp.Or(b.RestoreWarning, status.RestoreWarning(*b))
@@ -52,6 +53,7 @@ type lineage struct {
 	// existing has the backup's own network. If that is gone, it has those that were restored from it.
 	existing []model.Status
 	deleted  *model.Status // of the deleted network with the backup's resource ID; nil while the backup's own exists
+	attached bool          // that deleted network was attached
 }
 
 func (s *Server) lineageOf(ctx context.Context, networks []model.Network, deleted []model.Deleted, b model.BackupRecord) (lineage, error) {
@@ -74,7 +76,7 @@ func (s *Server) lineageOf(ctx context.Context, networks []model.Network, delete
 	if errors.Is(err, model.ErrNotFound) {
 		return l, nil
 	}
-	l.deleted = &n.Status
+	l.deleted, l.attached = &n.Status, n.IsAttached() && n.Status.HasHad(b.Service)
 	return l, err
 }
 

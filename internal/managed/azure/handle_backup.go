@@ -33,6 +33,9 @@ func (s *Server) backup(c *call, n model.Network) error {
 	if err := f.Err(); err != nil {
 		return err
 	}
+	if n.IsAttached() && n.Desired.Attached.FilesURL == "" {
+		return model.ErrNoFiles
+	}
 	return s.startAction(c, n, model.KindBackup, input)
 }
 

@@ -217,7 +217,8 @@ func (s *Server) tryWriteNetwork(c *call, n model.Network, in api.NetworkRequest
 	s.checkApplication(c, n, before, &f)
 	checkChoice(before.AfterReboot, n, &f)
 	checkShares(c, n, before.Members, in.Properties, put, &f)
-	if err := f.Err(); err != nil {
+	err = cmp.Or(checkAttachedChange(before, n), f.Err())
+	if err != nil {
 		return nil, err
 	}
 	// The stored state must still be the one that the request was compared with.

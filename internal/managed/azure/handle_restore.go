@@ -125,6 +125,9 @@ func (s *Server) restoreFrom(c *call, g model.Group, in api.RestoreRequest, from
 	if err := s.allowRestore(c, o); err != nil {
 		return err
 	}
+	if o.record != nil && o.record.IsAttached() {
+		return notForAttached(*o.record)
+	}
 	ctx, input := c.r.Context(), model.RestoreInput{RestoreSource: from, AcceptErased: in.AcceptErased}
 	n, err := s.Store.Network(ctx, c.id())
 	cond := model.Precondition{Match: n.ETag}
@@ -132,10 +135,12 @@ func (s *Server) restoreFrom(c *call, g model.Group, in api.RestoreRequest, from
 	case errors.Is(err, model.ErrNotFound):
 		cond = model.Precondition{NoneMatch: true, NetworksMax: s.NetworksMax}
 		n, _, err = s.deletedWith(ctx, c.id(), o.backup.Service)
-		if errors.Is(err, model.ErrNotFound) {
+		if errors.Is(err, model.ErrNotFound) || n.IsAttached() {
 			n, err = model.Network{Desired: s.newDesired()}, nil
 		}
 	case err != nil:
+	case n.IsAttached():
+		err = notForAttached(n)
 	case !c.sees(n.Desired):
 		err = otherType(n)
 	case n.Desired.Deleted:

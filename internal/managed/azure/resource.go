@@ -25,7 +25,7 @@ func (s *Server) output(c *call, n model.Network) api.Network {
 			AppName: n.ID.Name, AppURI: status.AppURI, IdentityServiceURI: status.IdentityServiceURI,
 			AzureSettings: api.AzureSettings{
 				DeploymentType: &api.DeploymentType{LanguageRuntime: &d.LanguageRuntime, AppSourceURI: &d.AppSourceURI},
-				Members:        []api.Member{}, NodeCount: &d.NodeCount, RunningState: cmp.Or(status.RunningState, model.RunningUnknown),
+				Members:        []api.Member{}, NodeCount: new(n.NodeCount()), RunningState: cmp.Or(status.RunningState, model.RunningUnknown),
 			},
 			ProvisioningState: status.ProvisioningState,
 		},
@@ -40,6 +40,8 @@ func (s *Server) output(c *call, n model.Network) api.Network {
 	if c.isOwnVersion() {
 		out.ETag = n.ETag
 		p.OwnProperties = ownProperties(n)
+	}
+	if c.isOwnVersion() && !n.IsAttached() {
 		p.FinalBackupDays = s.FinalBackupDays()
 	}
 	if c.typeOf(d) == model.LedgerResourceType {

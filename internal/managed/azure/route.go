@@ -74,6 +74,7 @@ var routes = parseRoutes([]route{
 	{"HEAD", networkPath, versionNetwork, model.Read, model.NetworkType + "/read", noBody((*Server).headNetwork, 204), nil},
 	{"PATCH", networkPath, versionNetwork, model.Operate, model.NetworkType + "/write", returns((*Server).patchNetwork, 200, 202).reads(api.NetworkRequest{}), nil},
 	{"DELETE", networkPath, versionNetwork, model.Delete, model.NetworkType + "/delete", noBody((*Server).deleteNetwork, 202, 204), nil},
+	{"POST", networkPath + "/attach", versionOwn, model.Grant, model.NetworkType + "/attach/action", returns((*Server).attach, 200).reads(model.Attachment{}), nil},
 	{"POST", networkPath + "/backup", versionNetwork, model.Operate, model.NetworkType + "/backup/action", networkAction((*Server).backup).reads(api.BackupRequest{}), nil},
 	{"POST", networkPath + "/restore", versionNetwork, model.Write, model.NetworkType + "/restore/action", noBody((*Server).restore, 202).reads(api.RestoreRequest{}), nil},
 	{"POST", networkPath + "/rehearse", versionOwn, model.Operate, model.NetworkType + "/rehearse/action", networkAction((*Server).rehearse).reads(api.RestoreRequest{}), nil},

@@ -18,6 +18,7 @@ import (
 	"strings"
 	"time"
 
+	"synod/client"
 	"synod/internal/base/ctxtime"
 	"synod/internal/base/textfile"
 	"synod/internal/managed/api"
@@ -98,6 +99,8 @@ type Config struct {
 	// AllowCopy is called before an owner of the network from restores its service as the network to. from is
 	// zero if the caller owns all networks. It is nil if the reconciler needs no such record.
 	AllowCopy func(ctx context.Context, from, to model.NetworkID, service string) error
+	// ProveAttachment returns what a service has proven against a trust file. It is nil if the server attaches to nothing.
+	ProveAttachment func(ctx context.Context, a model.Attachment) (client.State, error)
 	// EntraTenant is the tenant of the principals of a ledger that name none, or "".
 	EntraTenant string
 	// CheckRelease returns an error if the server does not have a release for a kind of network. nil allows any.
@@ -203,6 +206,10 @@ func (s *Server) serve(c *call) error {
 		c.r = c.r.WithContext(ctx)
 	}
 	c.r.Body = http.MaxBytesReader(c.w, c.r.Body, BodyMax)
+	err := s.refuseForAttached(c)
+	if err != nil {
+		return err
+	}
 	return found.handler.serve(s, c)
 }
 

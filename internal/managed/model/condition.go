@@ -40,6 +40,9 @@ const (
 	// ConditionHistoryErased exists once members have voted for retention. Its message says up to where deleted
 	// rows are gone, or the copy that still has them.
 	ConditionHistoryErased = "HistoryErased"
+	// ConditionHistoryProven exists for attached networks. It is False for good once the service has lost committed
+	// transactions, or has shown two histories.
+	ConditionHistoryProven = "HistoryProven"
 	// ConditionStalled exists, and is True, while a step keeps failing. Its message has the last error.
 	// See also ReasonReleaseTooOld.
 	ConditionStalled = "Stalled"
@@ -238,6 +241,7 @@ var notable = map[string]struct{ status, severity string }{
 	ConditionCertsValid:        {"False", SeverityError},
 	ConditionDisksDurable:      {"False", SeverityError},
 	ConditionForeignNodes:      {"True", SeverityError},
+	ConditionHistoryProven:     {"False", SeverityError},
 	ConditionQuorumAtRisk:      {"True", SeverityError},
 	ConditionStoreFull:         {"True", SeverityError},
 	ConditionAddressOutdated:   {"True", SeverityWarning},
@@ -277,7 +281,7 @@ func (c *Condition) Rate(provisioningState string) {
 		c.Severity = SeverityInfo
 	case c.Type == ConditionHistoryErased: // people want to read it whatever it says
 		c.Severity = SeverityInfo
-	case c.Type == ConditionAvailable && c.Status == "Unknown":
+	case c.Type == ConditionAvailable && c.Status == "Unknown", c.Type == ConditionHistoryProven && c.Reason == ReasonNotProven:
 		c.Severity = SeverityWarning
 	case !ok || c.Status != known.status:
 		c.Severity = SeverityOk

@@ -106,6 +106,8 @@ type Desired struct {
 	// Kind is KindLedger, or "" for a network that runs its members' application. It never changes.
 	Kind   string `json:"kind,omitempty"`
 	Ledger Ledger `json:"ledger,omitzero"`
+	// Attached is nil unless others run the nodes. Of the other fields, only Backup, DeleteProtection and Deleted then count.
+	Attached *Attachment `json:"attached,omitempty"`
 	// Curve is the founder's choice, or "". It is fixed once there is a service. Network.Curve returns the curve in use.
 	Curve string `json:"curve,omitempty"`
 
@@ -269,6 +271,8 @@ type Status struct {
 	Waiting *Waiting `json:"waiting,omitempty"`
 	// Retention is nil unless members have voted for it. The condition HistoryErased tells people.
 	Retention *Retention `json:"retention,omitempty"`
+	// IntendedNodes is the number of an attached network's seats, or else of its voters.
+	IntendedNodes int `json:"intendedNodes,omitempty"`
 	// NextOrdinal is the first node ordinal that was never used.
 	NextOrdinal int `json:"nextOrdinal,omitempty"`
 
@@ -366,6 +370,9 @@ type NodeStatus struct {
 	Address string `json:"address,omitempty"` // host:port for clients
 	Release string `json:"release,omitempty"`
 	PID     int    `json:"pid,omitempty"`
+	// Seat and Host, the ID of the seat's host, are set only in an attached network. A seat keeps its ordinal.
+	Seat string `json:"seat,omitempty"`
+	Host string `json:"host,omitempty"`
 
 	// Reader: the node is a read replica, which never votes. Its Role is RoleReader once it gets the ledger.
 	Reader bool   `json:"reader,omitempty"`
@@ -419,6 +426,8 @@ type BackupRecord struct {
 
 	// NetworkDeleted: the backup's network was deleted. A later network may have its name.
 	NetworkDeleted bool `json:"networkDeleted,omitempty"`
+	// NetworkAttached: that deleted network was attached, so only its hosts can restore the backup.
+	NetworkAttached bool `json:"networkAttached,omitempty"`
 	// BlocksErasure: the backup may have what members have voted to erase.
 	BlocksErasure bool `json:"blocksErasure,omitempty"`
 	// RestoreWarning says what a restore would undo of the members' retention, or is "".

@@ -215,6 +215,11 @@ func (g Guard) dial(ctx context.Context, network, address string) (net.Conn, err
 	return g.dialer.DialContext(ctx, network, address)
 }
 
+// Dial connects, without a proxy, to an address that somebody else has chosen.
+func (g Guard) Dial(ctx context.Context, network, address string) (net.Conn, error) {
+	return g.dialDirectly(ctx, network, address)
+}
+
 // dialDirectly checks the address after its name was resolved, so that a name cannot lead elsewhere.
 func (g Guard) dialDirectly(ctx context.Context, network, address string) (net.Conn, error) {
 	host, port, err := net.SplitHostPort(address)

@@ -35,7 +35,7 @@ func (p *Portal) logs(_ http.ResponseWriter, r *http.Request, n model.Network) (
 	q := r.URL.Query()
 	after, _ := strconv.ParseInt(q.Get("after"), 10, 64) // 0 if it is missing
 	out, files := []logLines{}, map[int]string(nil)
-	if p.c.Logs != nil {
+	if p.c.Logs != nil && !n.IsAttached() { // the files would be those of a deleted network
 		var err error
 		if files, err = p.c.Logs(r.Context(), n); err != nil {
 			return nil, err

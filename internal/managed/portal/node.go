@@ -81,7 +81,7 @@ func (p *Portal) node(w http.ResponseWriter, r *http.Request) error {
 // to members, and a page has no connection of its own until the service is open. So the operator member asks.
 // For other requests, and after a failure, the result is nil: the page then gets what anybody gets.
 func (p *Portal) holdersFor(r *http.Request, n model.Network, path string) []byte {
-	if path != "node/founding" || r.URL.RawQuery != "rows="+holders.Group || p.c.AskNode == nil {
+	if path != "node/founding" || r.URL.RawQuery != "rows="+holders.Group || p.c.AskNode == nil || n.IsAttached() {
 		return nil
 	}
 	refusal := p.allow(r.Context(), model.Govern, actionGovern, n.ID.ResourceID())

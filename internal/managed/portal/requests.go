@@ -32,7 +32,7 @@ func (p *Portal) requests(_ http.ResponseWriter, r *http.Request, n model.Networ
 	if err := p.allowRead(r.Context(), model.NetworkType+"/logs/read", n.ID.ResourceID()); err != nil {
 		return nil, err
 	}
-	if p.c.AskNode == nil {
+	if p.c.AskNode == nil || n.IsAttached() {
 		return nil, errNoSuchPage
 	}
 	ctx, cancel := context.WithTimeout(r.Context(), requestsWait)

@@ -13,6 +13,7 @@ import (
 
 	"synod/client"
 	"synod/internal/managed/model"
+	"synod/internal/managed/notify"
 )
 
 const (
@@ -96,7 +97,11 @@ func (p *Portal) connect(ctx context.Context, n model.Network, address string) (
 	if service.Status != "Open" {
 		return nil, &problem{http.StatusConflict, "NotOpen", "The service is not open yet, so its application does not respond."}
 	}
-	conn, err := (&net.Dialer{Timeout: tunnelWait}).DialContext(ctx, "tcp", address)
+	dial := (&net.Dialer{Timeout: tunnelWait}).DialContext
+	if n.IsAttached() { // another party has chosen the name, which may lead elsewhere by now
+		dial = notify.Guard{Allowed: n.Desired.Attached.Addresses()}.Dial
+	}
+	conn, err := dial(ctx, "tcp", address)
 	if err != nil {
 		return nil, unreachable
 	}

@@ -51,7 +51,7 @@ type networkView struct {
 func viewOf(n model.Network) networkView {
 	v := networkView{
 		ResourceID: n.ID.ResourceID(), Subscription: n.ID.Subscription, Group: n.ID.Group, Name: n.ID.Name, Location: n.Location,
-		Tags: n.Tags, ETag: n.ETag, NodeCount: n.Desired.NodeCount, Zones: n.Desired.Zones, Members: len(n.Desired.Members),
+		Tags: n.Tags, ETag: n.ETag, NodeCount: n.NodeCount(), Zones: n.Desired.Zones, Members: len(n.Desired.Members),
 		RunningState: n.Desired.RunningState, Settings: api.SettingsOf(n),
 		BackupEvery: int64(n.Desired.Backup.Every / time.Second),
 		BackupKeep:  n.Desired.Backup.Keep, BackupTarget: n.Desired.Backup.Target != "", Continuous: n.Desired.Backup.Continuous, Status: n.Status,

@@ -177,6 +177,10 @@ func (w *worker) readDesired(ctx context.Context) error {
 	if err != nil && !gone {
 		return err
 	}
+	if net.IsAttached() { // package attach follows it, and runs its operations
+		w.ended = true
+		return nil
+	}
 	if w.op = op; w.op != nil && w.opID != w.op.ID {
 		w.opID, w.progress, w.restarts = w.op.ID, time.Now(), 0
 	}

@@ -156,7 +156,7 @@ func (s *Server) rememberHosts(ctx context.Context, r *running) (usedHosts, erro
 	if err != nil {
 		return used, err
 	}
-	for _, n := range networks {
+	for _, n := range slices.DeleteFunc(networks, model.Network.IsAttached) {
 		used.Networks = withHost(used.Networks, hostOf(cmp.Or(n.Status.PortURI, n.Status.AppURI)))
 		// Only a domain that clients were told of is kept, and not one that was mistyped and refused.
 		if n.Status.PortURI != "" {

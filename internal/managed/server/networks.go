@@ -41,6 +41,9 @@ type Networks struct {
 	BackupPolicy model.BackupPolicy
 	Deleted      func(ctx context.Context) ([]model.Deleted, error)
 	AllowCopy    func(ctx context.Context, from, to model.NetworkID, service string) error
+	// ProveAttachment is that of azure.Config, and FollowAttached follows the attached networks until ctx ends. Both may be nil.
+	ProveAttachment func(ctx context.Context, a model.Attachment) (client.State, error)
+	FollowAttached  func(ctx context.Context) error
 	// AskNode reads a path of the node at an address, as a member.
 	AskNode func(ctx context.Context, n model.Network, address, path string) ([]byte, error)
 	// Polling returns the result of member.Operator.Polling.

@@ -25,6 +25,7 @@ import (
 	"synod/internal/base/textfile"
 	"synod/internal/managed/alerts"
 	"synod/internal/managed/armclient"
+	"synod/internal/managed/attach"
 	"synod/internal/managed/azure"
 	"synod/internal/managed/backup/backupstore"
 	"synod/internal/managed/browse"
@@ -38,6 +39,7 @@ import (
 	"synod/internal/managed/provision/backupjob"
 	"synod/internal/managed/provision/endpoint"
 	"synod/internal/managed/provision/member"
+	"synod/internal/managed/provision/observe"
 	"synod/internal/managed/provision/plan"
 	"synod/internal/managed/provision/process"
 	"synod/internal/managed/provision/release"
@@ -237,7 +239,7 @@ func (s *Server) open(ctx context.Context, r *running) (*tls.Config, error) {
 		MetricLabels: n.MetricLabels, Scraper: telemetry.NewScraper(n.MetricLabels), Exporter: r.exporter,
 		ListBackups: n.ListBackups, FindBackup: n.FindBackup, BackupFiles: n.BackupFiles, AllowCopy: n.AllowCopy, BackupPolicy: n.BackupPolicy, Deleted: n.Deleted,
 		CheckRelease:     func(name, kind string) error { return s.checkRelease(n.Releases, name, kind) },
-		CheckApplication: checkApplication,
+		CheckApplication: checkApplication, ProveAttachment: n.ProveAttachment,
 	})
 	if err != nil {
 		return nil, err
@@ -289,11 +291,16 @@ func (s *Server) openProvision(ctx context.Context, r *running) (*Networks, erro
 		return nil, err
 	}
 	backups := manager.Backups()
+	attached := attach.Options{
+		Store: r.store, Backups: backups, Dir: s.path("attached"), Log: s.log, Notify: r.notifier.Send,
+		NewWatcher: func(name string) *observe.Watcher { return observe.NewWatcher(name, operator) },
+	}
 	return &Networks{
 		Store: r.store, Releases: releases, Stores: stores, ListBackups: backups.List, FindBackup: backups.Find, BackupFiles: backups, Ledger: backups.LedgerNow,
 		LogFiles: func(_ context.Context, n model.Network) (map[int]string, error) { return r.logFiles(n.ID.Name) }, Run: manager.Run, AskNode: backups.AskNode,
 		Polling: func(context.Context) []client.Option { return operator.Polling() }, Freshness: ownFreshness(),
 		BackupPolicy: model.DefaultBackupPolicy(), Deleted: r.store.DeletedNetworks,
+		ProveAttachment: attach.Prove, FollowAttached: attached.Run,
 	}, nil
 }
 
@@ -407,6 +414,9 @@ func (s *Server) serve(ctx context.Context, r *running, listener net.Listener) e
 		func() error { return s.renewAuthority(ctx, r) },
 		func() error { return s.remind(ctx, r) },
 	}
+	if r.networks.FollowAttached != nil {
+		all = append(all, func() error { return r.networks.FollowAttached(ctx) })
+	}
 	if r.portal != nil {
 		all = append(all, func() error { return r.portal.Erase(ctx) })
 	}
@@ -469,7 +479,7 @@ func (r *running) handler() http.Handler {
 func (s *Server) clear(ctx context.Context, r *running) error {
 	err := r.driver.StopAll(ctx)
 	// Remove only known names, so that a wrong path cannot cause further losses.
-	for _, name := range []string{"networks", "releases", "operator", "backups", "scratch", "metrics", "tables"} {
+	for _, name := range []string{"networks", "releases", "operator", "backups", "scratch", "metrics", "tables", "attached"} {
 		err = errors.Join(err, os.RemoveAll(s.path(name)))
 	}
 	files, globErr := glob.In(s.Data, "*")

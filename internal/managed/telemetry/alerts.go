@@ -67,6 +67,11 @@ var Rules = []Rule{
 			`or min_over_time(synod_network_condition_severity{type="Available"}[9m]) > 1))`,
 	},
 	{
+		Name: "SynodHistoryUnproven", Condition: model.ConditionHistoryProven, For: time.Minute,
+		Title:  "{network} does not prove that it has kept its history",
+		Advice: "Keep all backups, and tell the members. For the cause, run: synod network health {network}",
+	},
+	{
 		Name: "SynodQuorumAtRisk", Condition: model.ConditionQuorumAtRisk, For: 2 * time.Minute,
 		Title:  "{network} cannot survive the loss of one more node, machine or zone",
 		Advice: "The server replaces lost nodes and spreads them over machines. To see why it has not done so, run: synod network health {network}",

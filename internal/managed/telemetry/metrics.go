@@ -50,7 +50,7 @@ func CollectNetwork(to chan<- prometheus.Metric, labels Labels, n model.Network,
 		to <- metric(labels.describe(n.ID, name, help, more...), prometheus.GaugeValue, value)
 	}
 	gauge("synod_network_info", "A network and its state.", 1, append([]string{"release", n.Status.Release}, info...)...)
-	gauge("synod_network_nodes_wanted", "Nodes that the network should have.", float64(n.Desired.NodeCount+n.Desired.Readers))
+	gauge("synod_network_nodes_wanted", "Nodes that the network should have.", float64(n.NodeCount()+n.Desired.Readers))
 	health := map[string]float64{}
 	var expiry time.Time
 	for _, node := range n.Status.Nodes {

@@ -77,6 +77,15 @@ func newAlert(kind, cause, text string) Alert {
 	return Alert{ID: rand.Text(), Kind: kind, At: time.Now().UTC().Truncate(time.Second), Text: text, Cause: cause}
 }
 
+// Broken returns the first alert about a rollback or a fork. ok is false if there is none.
+func (r *record) Broken() (_ Alert, ok bool) {
+	i := slices.IndexFunc(r.Alerts, func(a Alert) bool { return a.Kind == kindRollback || a.Kind == kindFork })
+	if i < 0 {
+		return Alert{}, false
+	}
+	return r.Alerts[i], true
+}
+
 // has reports whether an alert of one of these kinds waits.
 func (r *record) has(kinds ...string) bool {
 	return slices.ContainsFunc(r.Alerts, func(a Alert) bool { return slices.Contains(kinds, a.Kind) })

@@ -1,6 +1,6 @@
 // Where everything is: the sections of the side bar, and their pages.
 import type { Network } from '../api/portal'
-import { isLedger } from '../network/kind'
+import { isLedger, lacks } from '../network/kind'
 import type { IconName } from '../ui/icons'
 
 // doc is the page of the documentation that explains a place.
@@ -23,7 +23,13 @@ const application: Place = { at: 'app', name: 'Application', icon: 'app', doc: '
 const entries: Place = { at: 'entries', name: 'Entries', icon: 'entries', doc: 'operate/portal#use-a-ledger' }
 
 // sectionsOf returns the sections that a network of this kind has.
-export function sectionsOf(n?: Network): Section[] {
+export const sectionsOf = (n?: Network): Section[] =>
+  allSections(n).flatMap(({ name, pages }) => {
+    const [first, ...rest] = pages.filter(page => !lacks(n, page.at))
+    return first ? [{ name: first === pages[0] ? name : first.name, pages: [first, ...rest] }] : []
+  })
+
+function allSections(n?: Network): Section[] {
   const use = isLedger(n) ? entries : application
   return [
     { name: overview.name, pages: [overview] },

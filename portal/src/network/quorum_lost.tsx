@@ -8,7 +8,7 @@ import { quorumLost } from './state'
 // QuorumLostNotice leads to the page that says what to do while nothing can be committed.
 export function QuorumLostNotice({ n }: { n: api.Network }) {
   const why = quorumLost(n)
-  if (!why) return null
+  if (!why || n.attached) return null
   return (
     <Notice
       tone="failed"

@@ -3,6 +3,7 @@ import { Link } from 'wouter'
 import type { Condition, Network, Operation } from '../api/portal'
 import { Icon } from '../ui/icons'
 import { Glyph, Notice, dateTime, spaced, timeOf, type Tone } from '../ui/ui'
+import { lacks } from './kind'
 
 export interface Attention {
   kind?: string
@@ -95,6 +96,7 @@ const words: Record<string, (c: Condition) => [text: string, to: string, action:
       : ['Earlier ledger files are missing', 'nodes', 'Nodes'],
   DisksDurable: () => ['The disks do not keep the ledger', 'backups', 'Back up'],
   DisksKept: () => ['Earlier disks may have data that the network lacks', 'nodes', 'Nodes'],
+  HistoryProven: () => ['The history is not proven', 'trust', 'Trust'],
   HistoryErased: () => ['Retention', 'backups', 'Backups'],
   NodesAllowed: () => ['A node is out of date', 'nodes', 'Nodes'],
   MembersInControl: () => ['Members are not in control', 'members', 'Members'],
@@ -158,7 +160,8 @@ export function attention(n: Network): Attention[] {
     if (lost && (c.type === 'QuorumAtRisk' || c.type === 'Degraded')) continue // implied by the lost quorum
     if (c.type === 'Available' && ['ServiceOpening', 'ServiceRecovering'].includes(c.reason ?? '') && waits) continue // WaitingForMembers says the same
     if (recovering && c.type === 'SurvivesReboot') continue
-    const [text, to, action] = words[c.type]!(c)
+    const [text, ...place] = words[c.type]!(c)
+    const [to, action] = lacks(n, place[0]) ? ['nodes', 'Nodes'] : place
     out.push({
       kind: c.type,
       tone,
@@ -167,7 +170,7 @@ export function attention(n: Network): Attention[] {
       action,
     })
   }
-  for (const node of lost || recovering ? [] : (s.nodes ?? [])) {
+  for (const node of lost || recovering || n.attached ? [] : (s.nodes ?? [])) {
     if (node.health === 'NeedsReplacement')
       out.push({
         tone: 'attention',

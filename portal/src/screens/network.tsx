@@ -6,7 +6,7 @@ import * as api from '../api/portal'
 import { Problem } from '../api/http'
 import { Boundary } from '../app/boundary'
 import { lazyPage } from '../app/lazy'
-import { isLedger } from '../network/kind'
+import { isLedger, lacks } from '../network/kind'
 import type { PageProps } from '../network/page'
 import { outage } from '../network/state'
 import { Activation } from '../signing/activation'
@@ -37,6 +37,7 @@ const Incidents = lazyPage(() => import('./monitor/incidents'), 'Incidents')
 const IncidentPage = lazyPage(() => import('./monitor/incidents'), 'IncidentPage')
 const Logs = lazyPage(() => import('./monitor/logs'), 'Logs')
 const Backups = lazyPage(() => import('./operate/backups'), 'Backups')
+const NotOffered = lazyPage(() => import('./operate/attached'), 'NotOffered')
 const Deleted = lazyPage(() => import('./operate/deleted'), 'Deleted')
 const Upgrades = lazyPage(() => import('./operate/upgrades'), 'Upgrades')
 const Recovery = lazyPage(() => import('./recovery/recovery'), 'Recovery')
@@ -83,7 +84,8 @@ export function NetworkPages({ name }: { name: string }) {
   const n = q.data
   const p: PageProps = { n, trust }
   const changed = trust.state === 'changed'
-  const blocked = changed && !REPORTED.includes(path.split('/')[3]?.toLowerCase() ?? '')
+  const [, , , page = '', below] = path.toLowerCase().split('/')
+  const blocked = changed && !REPORTED.includes(page)
   const at = '/networks/:name'
   return (
     <Suspense fallback={<Loading what="the page" />}>
@@ -107,6 +109,12 @@ export function NetworkPages({ name }: { name: string }) {
                 the <Link href={`/networks/${n.name}/logs`}>logs</Link>, nodes, incidents, metrics and backups
                 meanwhile.
               </p>
+            </Route>
+          )}
+          {/* A transaction's receipt needs no ledger file. */}
+          {lacks(n, page) && !(page === 'ledger' && below) && (
+            <Route>
+              <NotOffered {...p} />
             </Route>
           )}
           <Route path={at}>

@@ -141,11 +141,14 @@ func (r *Runner) rotateAndCopy(ctx context.Context, n model.Network, st backupst
 
 // create makes a backup. After an error, the copied files stay for another attempt, or for dropFailed.
 func (r *Runner) create(ctx context.Context, n model.Network, st backupstore.Store, name string, about backup.About, base *backup.Base, src nodefiles.Source) (made *backup.Created, err error) {
+	about.Number = r.numbering(ctx, st, n.ID, name)
+	if n.IsAttached() {
+		return r.createAttached(ctx, st, name, about, src)
+	}
 	about.Series, err = backup.Resume(ctx, st, name, about.Network)
 	if err != nil {
 		return nil, err
 	}
-	about.Number = r.numbering(ctx, st, n.ID, name)
 	about.Unfinished = r.loadUnfinished(ctx, n.ID, st)
 	about.SaveUnfinished = func(u *backup.Unfinished) { r.saveUnfinished(ctx, n.ID, st, u) }
 	return backup.Create(ctx, st, name, src, about, base, r.o.Scratch)

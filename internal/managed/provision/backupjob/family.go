@@ -78,6 +78,9 @@ func (r *Runner) elsewhere(ctx context.Context, f family, stores []searched, upT
 	if inOtherStore {
 		places = append(places, "backups in a store that neither the network nor the server's configuration names")
 	}
+	if f.n.IsAttached() {
+		places = append(places, "the other parties' backups and the ledgers that hosts have set aside")
+	}
 	if slices.ContainsFunc(f.existing, func(other model.Network) bool { return r.relativeMayHave(ctx, f.n, other, true, upTo) }) {
 		places = append(places, "another network that a restore has given the same history")
 	}

@@ -3,6 +3,7 @@ package backupjob
 import (
 	"cmp"
 	"context"
+	"crypto/tls"
 	"errors"
 	"slices"
 
@@ -18,6 +19,9 @@ var errByHand = errors.New("cannot connect to the nodes: they do not wait until 
 // Files returns the source of a network's ledger files and snapshots: its running nodes. If no node
 // runs, or if the operator's key cannot be used for connections, the files have to be on this machine.
 func (r *Runner) Files(ctx context.Context, n model.Network) (nodefiles.Source, error) {
+	if n.IsAttached() {
+		return r.nodeFiles(n)
+	}
 	name := r.o.Key(n.ID)
 	nodes, err := r.o.Driver.Nodes(ctx, name)
 	if err != nil {
@@ -48,7 +52,7 @@ func (r *Runner) LedgerNow(ctx context.Context, n model.Network) (nodefiles.Sour
 	drv, local := r.o.Driver.(driver.Local)
 	_, enclosed := drv.(driver.Enclosed)
 	if nodes, ok := src.(*nodefiles.Nodes); ok && err == nil {
-		if !local || enclosed {
+		if !local || enclosed || n.IsAttached() {
 			return nodes.WithPrefix(), nil
 		}
 		src = nodes.Polled()
@@ -65,9 +69,12 @@ func (r *Runner) LedgerNow(ctx context.Context, n model.Network) (nodefiles.Sour
 	return nodefiles.Join(src, dirs), nil
 }
 
-// AskNode reads a path of the network's node at an address, with the operator's certificate.
+// AskNode reads a path of the network's node at an address, with the operator's certificate. For an attached network,
+// it asks the node that serves the files, without a certificate.
 func (r *Runner) AskNode(ctx context.Context, n model.Network, address, path string) ([]byte, error) {
-	if r.o.Operator.TLS() == nil {
+	if n.IsAttached() {
+		address = model.AddressOf(n.Desired.Attached.FilesURL)
+	} else if r.o.Operator.TLS() == nil {
 		return nil, errByHand
 	}
 	nodes, err := r.nodeFiles(n)
@@ -97,6 +104,13 @@ func withFiles(n model.Network, nodes []driver.Node) (ordinals []int) {
 // nodeFiles returns the source that reads from the running nodes of a network. It is kept, so that
 // its connections are used again: each new one needs a signature of the operator.
 func (r *Runner) nodeFiles(n model.Network) (*nodefiles.Nodes, error) {
+	var member tls.Certificate
+	switch {
+	case !n.IsAttached():
+		member = *r.o.Operator.TLS()
+	case n.Desired.Attached.FilesURL == "":
+		return nil, model.ErrNoFiles
+	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	known, pruned := r.files[n.ID.Key()], n.Status.Retention.OrZero().Pruned
@@ -108,7 +122,7 @@ func (r *Runner) nodeFiles(n model.Network) (*nodefiles.Nodes, error) {
 		return known.nodes, nil
 	}
 	nodes, err := nodefiles.NewNodes(nodefiles.NodesOptions{
-		Service: n.Status.ServiceCertificate, Member: *r.o.Operator.TLS(), Scratch: r.o.Scratch,
+		Service: n.Status.ServiceCertificate, Member: member, Scratch: r.o.Scratch,
 		Addresses: func(ctx context.Context) ([]string, error) { return r.addresses(ctx, n.ID) },
 	})
 	if err != nil {
@@ -134,6 +148,9 @@ func (r *Runner) addresses(ctx context.Context, id model.NetworkID) ([]string, e
 	n, _, err := r.o.Store.NetworkAndOperation(ctx, id)
 	if err != nil {
 		return nil, err
+	}
+	if n.IsAttached() {
+		return []string{model.AddressOf(n.Desired.Attached.FilesURL)}, nil
 	}
 	rank := func(s model.NodeStatus) int {
 		switch {

@@ -37,6 +37,9 @@ func (r *Runner) readRetention(ctx context.Context, n model.Network) nodewire.Re
 
 // askPrimary reads a resource of an open service, and reports whether it could.
 func (r *Runner) askPrimary(ctx context.Context, n model.Network, path string, into any) bool {
+	if n.IsAttached() {
+		return r.askFilesNode(ctx, n, path, into)
+	}
 	primary, ok := primaryOf(n)
 	if !ok || !isOpen(n) {
 		return false

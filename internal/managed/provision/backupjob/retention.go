@@ -19,7 +19,7 @@ import (
 // backup, whose name is checked; it stays whatever the manifests say. If the store refuses to delete a
 // backup, for example because of Object Lock, prune continues with the others.
 func prune(ctx context.Context, st backupstore.Store, n model.Network, checked string) error {
-	if n.Desired.Backup.Keep <= 0 {
+	if n.Desired.Backup.Keep <= 0 || n.HistoryInDoubt() {
 		return nil
 	}
 	names, err := namesOf(ctx, st, n.ID)

@@ -65,6 +65,21 @@ func TestRetentionCoversEarlierServicesAndNobodyElse(t *testing.T) {
 	}
 }
 
+func TestBackupsOfAnAttachedNetworkExpireOnlyWhileItsHistoryIsProven(t *testing.T) {
+	t.Parallel()
+	g := newRig(t, model.BackupPolicy{Every: time.Hour, Keep: 1})
+	first, last := g.backUp().Name, g.backUp().Name
+	g.n.Desired.Attached = &model.Attachment{}
+	for _, status := range []string{"Unknown", "False"} {
+		g.n.Status.Conditions = []model.Condition{{Type: model.ConditionHistoryProven, Status: status}}
+		g.must(prune(t.Context(), g.st, g.n, last))
+		g.holds(first, last)
+	}
+	g.n.Status.Conditions[0].Status = "True"
+	g.must(prune(t.Context(), g.st, g.n, last))
+	g.holds(last)
+}
+
 func TestRetentionWithoutAScheduleWaitsForACompleteContinuousBackup(t *testing.T) {
 	t.Parallel()
 	g := newRig(t, model.BackupPolicy{Keep: 1, Continuous: true})

@@ -52,6 +52,9 @@ func isRecovering(n model.Network) bool {
 
 // readCommit asks the primary for its last commit. The network's status has it too, but does not say how old it is.
 func (r *Runner) readCommit(ctx context.Context, n model.Network) commitPoint {
+	if n.IsAttached() {
+		return r.readAttachedCommit(ctx, n)
+	}
 	primary, ok := primaryOf(n)
 	if !ok {
 		return commitPoint{}
@@ -75,6 +78,9 @@ func (r *Runner) readCommit(ctx context.Context, n model.Network) commitPoint {
 // reaches. Unless snapshotWait is zero, it first asks for a snapshot, and waits that long for it. It does nothing for
 // a network without a primary, or one that is recovering.
 func (r *Runner) rotate(ctx context.Context, n model.Network, snapshotWait time.Duration) (commitPoint, error) {
+	if n.IsAttached() {
+		return r.awaitAttachedCommit(ctx, n)
+	}
 	primary, ok := primaryOf(n)
 	if !ok || isRecovering(n) {
 		return commitPoint{}, nil

@@ -34,7 +34,7 @@ export function ResponseView({ n, trust, response, endpoint }: PageProps & { res
           <p className="muted">The response has no body.</p>
         )}
         <div className="row">
-          {status >= 500 && (
+          {status >= 500 && !n.attached && (
             <Link
               className="button"
               href={`/networks/${n.name}/requests?${new URLSearchParams({ show: 'failed', q: endpoint })}`}

@@ -95,21 +95,25 @@ export function BackupActions({ n, b, all, busy, onRestore, onUnsaved }: ActionP
   }
   return (
     <>
-      <Button why={n.refused?.grant} onPress={() => onRestore(b)}>
-        Restore
-      </Button>
-      <Act
-        intent={rehearse(n, b)}
-        why={busy}
-        confirm={
-          <p>
-            Restores the backup to a temporary network, checks that it serves, and deletes it. The running network does
-            not change.
-          </p>
-        }
-      >
-        Rehearse
-      </Act>
+      {!n.attached && (
+        <>
+          <Button why={n.refused?.grant} onPress={() => onRestore(b)}>
+            Restore
+          </Button>
+          <Act
+            intent={rehearse(n, b)}
+            why={busy}
+            confirm={
+              <p>
+                Restores the backup to a temporary network, checks that it serves, and deletes it. The running network
+                does not change.
+              </p>
+            }
+          >
+            Rehearse
+          </Act>
+        </>
+      )}
       <Button why={n.refused?.govern} onPress={save}>
         Download
       </Button>

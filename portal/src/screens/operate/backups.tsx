@@ -109,20 +109,22 @@ export function Backups({ n }: PageProps) {
                 : 'Make one now'
           }
         />
-        <Stat
-          label="Last rehearsal"
-          value={rehearsal ? ago(Date.parse(rehearsal.startedAt) - now) : ops.data ? 'never' : '–'}
-          href={rehearsal && `/operations/${rehearsal.id}`}
-          note={
-            !rehearsal
-              ? ops.data && 'Rehearse a restore to know that it works'
-              : rehearsal.status === 'Succeeded'
-                ? `served after ${duration((Date.parse(rehearsal.endedAt!) - Date.parse(rehearsal.startedAt)) / 1000)}`
-                : rehearsal.ended
-                  ? 'It failed'
-                  : 'It is running'
-          }
-        />
+        {!n.attached && (
+          <Stat
+            label="Last rehearsal"
+            value={rehearsal ? ago(Date.parse(rehearsal.startedAt) - now) : ops.data ? 'never' : '–'}
+            href={rehearsal && `/operations/${rehearsal.id}`}
+            note={
+              !rehearsal
+                ? ops.data && 'Rehearse a restore to know that it works'
+                : rehearsal.status === 'Succeeded'
+                  ? `served after ${duration((Date.parse(rehearsal.endedAt!) - Date.parse(rehearsal.startedAt)) / 1000)}`
+                  : rehearsal.ended
+                    ? 'It failed'
+                    : 'It is running'
+            }
+          />
+        )}
       </Stats>
       <Panel
         title="Schedule"

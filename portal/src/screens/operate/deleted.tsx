@@ -16,7 +16,7 @@ export function Deleted({ name }: { name: string }) {
   const all = q.data ?? []
   const actions = (b: api.Backup) => (
     <>
-      <Button onPress={() => setRestoring(b)}>Restore</Button>
+      {!b.networkAttached && <Button onPress={() => setRestoring(b)}>Restore</Button>}
       <Act
         danger
         stay

@@ -38,7 +38,16 @@ export function DeleteNetwork({ n }: { n: api.Network }) {
       intent={remove(n, skips)}
       type={n.name}
       why={n.deleteProtection ? 'Protected from deletion.' : undefined}
-      confirm={<Consequences n={n} skips={skips} onSkips={setSkips} />}
+      confirm={
+        n.attached ? (
+          <p>
+            The server forgets the network, and tells nobody of its votes any more. Its nodes run on, and its backups
+            stay until somebody deletes them.
+          </p>
+        ) : (
+          <Consequences n={n} skips={skips} onSkips={setSkips} />
+        )
+      }
     />
   )
 }

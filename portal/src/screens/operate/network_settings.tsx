@@ -44,7 +44,7 @@ export function NetworkSettings({ n }: PageProps) {
         <Panel title="Configuration">
           <Facts
             rows={[
-              ['Kind', kindOf(n)],
+              ['Kind', n.attached ? 'Attached: others run the nodes' : kindOf(n)],
               ['Curve', n.curve ? curveNames[n.curve] : 'not known yet'],
               ['Location', n.location],
               ['Resource group', n.group],
@@ -52,7 +52,9 @@ export function NetworkSettings({ n }: PageProps) {
               ...(n.zones?.length ? [['Zones', n.zones.join(', ')] as [string, string]] : []),
               [
                 'Nodes’ certificates',
-                `valid for ${count(n.certificateDays!, 'day')}, renewed after two thirds of that time`,
+                n.attached
+                  ? 'renewed by their hosts'
+                  : `valid for ${count(n.certificateDays!, 'day')}, renewed after two thirds of that time`,
               ],
               ...Object.entries(n.tags ?? {}).map((t): [string, string] => t),
               [
@@ -66,28 +68,30 @@ export function NetworkSettings({ n }: PageProps) {
             ]}
           />
         </Panel>
-        <Panel title="Pause and delete">
+        <Panel title={n.attached ? 'Delete' : 'Pause and delete'}>
           <ul className="steps settings">
-            <Setting
-              name={paused ? 'The network is paused' : 'Pause'}
-              text={
-                paused
-                  ? 'Nobody can read or write.'
-                  : 'Stops all nodes and keeps the ledger. Resuming may need votes and recovery shares.'
-              }
-            >
-              <Act
-                intent={setRunning(n, paused ? 'Active' : 'Paused')}
-                why={busy}
-                confirm={
-                  <p>
-                    {paused
-                      ? 'Nodes restart from their ledgers. If members have allowed sealed resume, the service keeps its identity. Otherwise this is a recovery: the service gets a new identity, and members vote to open it and submit their recovery shares, under Recovery.'
-                      : 'All nodes stop. Nobody can read or write until the network is resumed. The ledger is kept, but keys that exist only in the memory of nodes are lost. Unless members have allowed sealed resume, resuming requires a recovery: a new identity, votes and recovery shares.'}
-                  </p>
+            {!n.attached && (
+              <Setting
+                name={paused ? 'The network is paused' : 'Pause'}
+                text={
+                  paused
+                    ? 'Nobody can read or write.'
+                    : 'Stops all nodes and keeps the ledger. Resuming may need votes and recovery shares.'
                 }
-              />
-            </Setting>
+              >
+                <Act
+                  intent={setRunning(n, paused ? 'Active' : 'Paused')}
+                  why={busy}
+                  confirm={
+                    <p>
+                      {paused
+                        ? 'Nodes restart from their ledgers. If members have allowed sealed resume, the service keeps its identity. Otherwise this is a recovery: the service gets a new identity, and members vote to open it and submit their recovery shares, under Recovery.'
+                        : 'All nodes stop. Nobody can read or write until the network is resumed. The ledger is kept, but keys that exist only in the memory of nodes are lost. Unless members have allowed sealed resume, resuming requires a recovery: a new identity, votes and recovery shares.'}
+                    </p>
+                  }
+                />
+              </Setting>
+            )}
             <Setting
               name="Protection"
               text={n.deleteProtection ? 'The network cannot be deleted.' : 'The network can be deleted.'}
@@ -104,7 +108,10 @@ export function NetworkSettings({ n }: PageProps) {
                 }
               />
             </Setting>
-            <Setting name="Delete" text="Stops all nodes and deletes their ledgers. Its backups stay, under Networks.">
+            <Setting
+              name="Delete"
+              text={`${n.attached ? 'Forgets the network, whose nodes run on' : 'Stops all nodes and deletes their ledgers'}. Its backups stay, under Networks.`}
+            >
               <DeleteNetwork n={n} />
             </Setting>
           </ul>

@@ -79,6 +79,8 @@ const roles: Record<string, string> = {
   None: '–',
 }
 
+const nameOf = (s: api.NodeStatus) => (s.seat ? `Seat ${s.seat}` : `Node ${s.ordinal}`)
+
 const roleOf = (s: api.NodeStatus) =>
   s.role === 'Primary' && s.health !== 'Ok' ? 'Was primary' : (roles[s.role ?? 'None'] ?? s.role)
 
@@ -95,8 +97,48 @@ interface Consensus {
   acks?: Record<string, { seqno: number; last_received_ms: number }>
 }
 
-export function Nodes({ n }: PageProps) {
+function Scale({ n }: { n: api.Network }) {
   const [nodes, setNodes] = useState(String(n.nodeCount))
+  return (
+    <Panel title="Number of nodes">
+      <Choices
+        label="Nodes"
+        value={nodes}
+        onChange={setNodes}
+        options={[1, 3, 5, 7, 9].map(c => ({
+          value: String(c),
+          name: String(c),
+          text: c === 1 ? 'tolerates no loss' : `tolerates the loss of ${(c - 1) / 2}`,
+        }))}
+      />
+      <div className="row">
+        <Act
+          primary
+          intent={scale(n, Number(nodes))}
+          why={
+            n.operation
+              ? 'An operation is running.'
+              : Number(nodes) === n.nodeCount
+                ? `The network has ${nodes} already.`
+                : undefined
+          }
+          confirm={
+            <p>
+              From {n.nodeCount} to {nodes} nodes.{' '}
+              {Number(nodes) < n.nodeCount
+                ? 'The surplus nodes retire one after the other. No committed write is lost.'
+                : 'Each new node joins, copies the ledger, and then takes part in consensus.'}
+            </p>
+          }
+        >
+          Scale
+        </Act>
+      </div>
+    </Panel>
+  )
+}
+
+export function Nodes({ n }: PageProps) {
   const up = ready(n) > 0
   const q = useQuery({
     queryKey: ['network', n.name.toLowerCase(), 'consensus'],
@@ -110,6 +152,7 @@ export function Nodes({ n }: PageProps) {
   const retired = all.filter(s => s.role === 'Retired')
   const voters = shown.filter(s => s.role === 'Primary' || s.role === 'Backup').length
   const tip = Math.max(0, ...all.map(s => s.seqno ?? 0))
+  const primary = shown.find(s => s.nodeId === consensus?.primary_id)
   const heard = (s: api.NodeStatus) => consensus?.acks?.[s.nodeId ?? '']?.last_received_ms
   return (
     <>
@@ -126,7 +169,7 @@ export function Nodes({ n }: PageProps) {
               kind: 'name',
               name: 'Node',
               words: true,
-              value: s => `Node ${s.ordinal}`,
+              value: nameOf,
               cell: s => (s.reason && s.health !== 'Ok' ? <div className="small muted">{s.reason}</div> : null),
               width: 130,
             },
@@ -147,6 +190,7 @@ export function Nodes({ n }: PageProps) {
                 ),
             },
             { kind: 'text', name: 'Zone', exact: true, value: s => s.zone, hidden: shown.every(s => !s.zone) },
+            { kind: 'identifier', name: 'Host', value: s => s.host, hidden: shown.every(s => !s.host) },
             { kind: 'identifier', name: 'Node ID', value: s => s.nodeId, folded: true },
             {
               kind: 'text',
@@ -170,6 +214,7 @@ export function Nodes({ n }: PageProps) {
               name: 'Actions',
               width: 110,
               cell: s => <Replace n={n} s={s} />,
+              hidden: !!n.attached,
             },
           ]}
         />
@@ -187,50 +232,13 @@ export function Nodes({ n }: PageProps) {
         )}
       </Panel>
       <div className="cols">
-        <Panel title="Number of nodes">
-          <Choices
-            label="Nodes"
-            value={nodes}
-            onChange={setNodes}
-            options={[1, 3, 5, 7, 9].map(c => ({
-              value: String(c),
-              name: String(c),
-              text: c === 1 ? 'tolerates no loss' : `tolerates the loss of ${(c - 1) / 2}`,
-            }))}
-          />
-          <div className="row">
-            <Act
-              primary
-              intent={scale(n, Number(nodes))}
-              why={
-                n.operation
-                  ? 'An operation is running.'
-                  : Number(nodes) === n.nodeCount
-                    ? `The network has ${nodes} already.`
-                    : undefined
-              }
-              confirm={
-                <p>
-                  From {n.nodeCount} to {nodes} nodes.{' '}
-                  {Number(nodes) < n.nodeCount
-                    ? 'The surplus nodes retire one after the other. No committed write is lost.'
-                    : 'Each new node joins, copies the ledger, and then takes part in consensus.'}
-                </p>
-              }
-            >
-              Scale
-            </Act>
-          </div>
-        </Panel>
+        {!n.attached && <Scale n={n} />}
         <Panel title="Consensus">
           <ReadState q={q} off={silence(n)} />
           {consensus ? (
             <Facts
               rows={[
-                [
-                  'Primary',
-                  `Node ${shown.find(s => s.nodeId === consensus.primary_id)?.ordinal ?? '–'}, elected in view ${consensus.current_view}`,
-                ],
+                ['Primary', `${primary ? nameOf(primary) : 'Node –'}, elected in view ${consensus.current_view}`],
                 [
                   'To commit',
                   voters > 1
@@ -239,10 +247,7 @@ export function Nodes({ n }: PageProps) {
                 ],
                 ...shown
                   .filter(s => up && !q.error && heard(s) !== undefined)
-                  .map((s): [string, string] => [
-                    `Node ${s.ordinal}`,
-                    `responded to the primary ${number(heard(s), 'ms')} ago`,
-                  ]),
+                  .map((s): [string, string] => [nameOf(s), `responded to the primary ${number(heard(s), 'ms')} ago`]),
               ]}
             />
           ) : (
@@ -252,7 +257,7 @@ export function Nodes({ n }: PageProps) {
           )}
         </Panel>
       </div>
-      <RecentIncidents n={n} />
+      {!n.attached && <RecentIncidents n={n} />}
     </>
   )
 }

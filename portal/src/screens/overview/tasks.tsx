@@ -8,6 +8,7 @@ import { lazyPage } from '../../app/lazy'
 import type { Held } from '../../crypto/keys'
 import type { Action } from '../../intents'
 import { ActionsTitle } from '../../network/described'
+import { lacks } from '../../network/kind'
 import { useMembers } from '../../network/members'
 import type { PageProps } from '../../network/page'
 import {
@@ -43,6 +44,10 @@ export function networkTasks(n: api.Network, own: Line[]): Line[] {
     const text = `${kindWords(n.operation.kind)} is running.`
     lines.push({ tone: 'working', text, to: `/operations/${n.operation.id}`, action: 'See the steps' })
   }
+  if (n.attached)
+    return lines.map(line =>
+      line.kind === 'Available' ? { ...line, to: `/networks/${n.name}/recovery`, action: 'Recovery' } : line,
+    )
   if (!quorumLost(n)) return lines
   const lost = {
     text: 'Too few nodes are left. Writes fail until enough return, or until you recover the network.',
@@ -80,6 +85,7 @@ function trustTasks(p: PageProps, { data: state, error }: ReturnType<typeof useF
 // backupTasks is for a network without a schedule: no condition says that it has no backup.
 function backupTasks(n: api.Network): Attention[] {
   const last = n.status.lastBackup
+  if (lacks(n, 'backups')) return []
   if ((last && !last.noRecoveryShares) || attention(n).some(a => a.kind === 'BackupRecent')) return []
   const text = 'There is no backup to restore. If the disks of all nodes are lost, you lose everything.'
   return [{ tone: 'attention', text, to: `/networks/${n.name}/backups`, action: 'Back up' }]
