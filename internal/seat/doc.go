@@ -13,11 +13,11 @@
 //   - A node that may vote is stopped only if it has left consensus, members have signed a successor of its
 //     service, or other hosts have given the service up. A node never returns, so a partition must not end it.
 //   - Only a directory whose node has voted offers a ledger. Keepers count offers as proof that no commit is
-//     missing, and a new disk would prove nothing.
+//     missing, and a new disk would prove nothing. The exception is a backup that people have chosen to restore.
 //
 // Its goroutines ask all addresses at once, and end within the round. One more calls the application's jobs while the node votes.
 //
-// Reading order: config.go, host.go, survey.go, serving.go, snapshot.go, reuse.go, upkeep.go, jobs.go, aside.go, lost.go, founding.go. state.go and
+// Reading order: config.go, host.go, survey.go, serving.go, snapshot.go, reuse.go, upkeep.go, jobs.go, aside.go, lost.go, restore.go, founding.go. state.go and
 // disk.go have the files, and node.go the node that runs. Package local runs nodes as processes, and package parties
 // describes a new service.
 package seat

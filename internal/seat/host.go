@@ -71,6 +71,10 @@ func Run(ctx context.Context, cfg Config) error {
 	if err != nil {
 		return err
 	}
+	err = h.takeBackup(h.withProgress(ctx))
+	if err != nil {
+		return err
+	}
 	h.recallAside(ctx)
 	defer h.stopNode("the host is stopping")
 	var failed time.Duration

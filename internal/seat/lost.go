@@ -41,7 +41,7 @@ func (h *host) whileLost(ctx context.Context, found *survey) (outcome, error) {
 	if time.Since(h.lostSince) < h.OfferAfter {
 		return lost("looking for a node with a quorum"), nil
 	}
-	if !h.state.Voted {
+	if !h.state.Voted && !h.state.Restoring {
 		return lost("no node has a quorum, and this host has no ledger to offer: %v", found.failure), nil
 	}
 	return h.recover(ctx)
@@ -184,6 +184,9 @@ func (h *host) offer(ctx context.Context) (outcome, error) {
 	if !servesGovernance(ctx, own) {
 		return reading, nil
 	}
+	if h.state.Seat == "" {
+		return h.learnSeat(ctx, own)
+	}
 	err = h.seatRecovery(ctx, own, id)
 	if err != nil {
 		return outcome{}, err
@@ -209,6 +212,8 @@ func servesGovernance(ctx context.Context, cl *client.Client) bool {
 	return err == nil
 }
 
+var errNoSeatInLedger = errors.New("this host has no seat in the ledger that it has recovered")
+
 func (h *host) seatRecovery(ctx context.Context, own *client.Client, id synod.NodeID) error {
 	all, err := seats.List(ctx, own)
 	if err != nil {
@@ -216,7 +221,7 @@ func (h *host) seatRecovery(ctx context.Context, own *client.Client, id synod.No
 	}
 	seat, has := seats.OfHost(all, h.id())
 	if !has {
-		return errors.New("this host has no seat in the ledger that it has recovered")
+		return errNoSeatInLedger
 	}
 	if seat.NodeID == id {
 		return nil

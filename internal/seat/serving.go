@@ -17,6 +17,7 @@ import (
 // whileServing is the rest of a round in which the service has a quorum.
 func (h *host) whileServing(ctx context.Context, service *peer) (outcome, error) {
 	h.follow(service)
+	h.endRestore(ctx, service)
 	view, err := h.observe(ctx, service.Client)
 	if err != nil {
 		return outcome{}, err

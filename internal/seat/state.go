@@ -46,6 +46,9 @@ type state struct {
 	Seats []seats.Seat `json:"seats,omitempty"`
 	// Voted says that the last node which has voted in this seat had its files here.
 	Voted bool `json:"voted,omitempty"`
+	// Backup is the Config.Backup with which this directory has begun. It is offered while Restoring.
+	Backup    string `json:"backup,omitempty"`
+	Restoring bool   `json:"restoring,omitempty"`
 	// Allowed has the binaries that may join as virtual nodes.
 	Allowed []string `json:"allowed_code,omitempty"`
 	// NodeDays and ServiceDays are the longest validities of certificates that members allow.

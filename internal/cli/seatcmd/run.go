@@ -32,7 +32,7 @@ other file. The host's key must then be unencrypted, and can name no key helper.
 // running has the flags of synod seat run.
 type running struct {
 	env                         *command.Env
-	as, policy, dir             string
+	as, policy, dir, restore    string
 	address, nodesAddress, bind string
 	urls                        []string
 	binary, settings, logLevel  string
@@ -61,6 +61,7 @@ func newRun(env *command.Env) *cobra.Command {
 	f.StringVar(&r.logLevel, "log-level", "fail", "of the node: trace, debug, info, fail or fatal")
 	f.BoolVar(&r.virtual, "virtual", false, "run the node without a TEE; otherwise it refuses to start without one")
 	f.BoolVar(&r.start, "start", false, "start a new service of the parties whose files are the arguments")
+	f.StringVar(&r.restore, "restore", "", "offer the backup in this `directory`, from synod backup verify --to, for a recovery; --dir must be new")
 	f.DurationVar(&r.offerAfter, "offer-after", seat.DefaultOfferAfter, "without a node, offer the ledger after this time without a quorum")
 	f.DurationVar(&r.giveUpAfter, "give-up-after", seat.DefaultGiveUpAfter, "stop a node that has had no quorum for this time, if another host offers its ledger")
 	c.RunE = func(cmd *cobra.Command, files []string) error {
