@@ -147,6 +147,7 @@ func TestParseReportsEveryFault(t *testing.T) {
 		"endorsement":          {iface(`"endorsement": {}`), "$.network.rpc_interfaces.main.endorsement.authority is required"},
 		"caps":                 {iface(`"max_open_sessions_soft": 5, "max_open_sessions_hard": 4`), "$.network.rpc_interfaces.main.max_open_sessions_hard is 4, want at least max_open_sessions_soft (5)"},
 		"http on udp":          {iface(`"protocol": "udp", "app_protocol": "HTTP2"`), `$.network.rpc_interfaces.main.app_protocol is "HTTP2" with protocol udp: QUIC needs udp, and udp supports only QUIC`},
+		"too many streams":     {iface(`"http_configuration": {"max_concurrent_streams_count": 4294967296}`), "$.network.rpc_interfaces.main.http_configuration.max_concurrent_streams_count is 4294967296, want at most 2147483647"},
 		"quic on tcp":          {iface(`"app_protocol": "QUIC"`), `$.network.rpc_interfaces.main.app_protocol is "QUIC" with protocol tcp: QUIC needs udp, and udp supports only QUIC`},
 		"expression":           {iface(`"accepted_endpoints": ["("]`), "$.network.rpc_interfaces.main.accepted_endpoints[0] is not a regular expression: error parsing regexp: missing closing ): `\\A(?:()\\z`"},
 		"static redirection":   {iface(`"redirections": {"to_primary": {"kind": "StaticAddress"}}`), "$.network.rpc_interfaces.main.redirections.to_primary.target is required"},

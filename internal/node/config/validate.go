@@ -123,6 +123,7 @@ func (k *checker) checkInterface(path string, i Interface) {
 	if s := i.HTTP.FrameSizeMax; s < FrameSizeMin || s > FrameSizeMax {
 		k.fault(path+".http_configuration.max_frame_size", "is %d bytes, want %d to %d", s, FrameSizeMin, FrameSizeMax)
 	}
+	k.most(path+".http_configuration.max_concurrent_streams_count", i.HTTP.StreamsMax, 1<<31-1)
 	k.most(path+".http_configuration.initial_window_size", i.HTTP.InitialWindowSize, 1<<31-1)
 	k.most(path+".http_configuration.max_request_target_size", i.HTTP.TargetSizeMax, TargetSizeMax)
 	for n, expr := range i.AcceptedEndpoints {
