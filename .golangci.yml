@@ -6,9 +6,11 @@ run:
 linters:
   default: none
   enable: # alphabetical
+    - errcheck
     - errorlint
     - exhaustive
     - forbidigo
+    - gosec
     - govet
     - ineffassign
     - misspell
@@ -42,7 +44,7 @@ linters:
     nolintlint:
       require-explanation: true
       require-specific: true
-      allow-unused: true # only tools/lint adds gosec and errcheck
+      allow-unused: true # which lines gosec reports changes with its version
     revive:
       rules:
         - name: context-as-argument

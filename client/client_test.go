@@ -103,7 +103,7 @@ func (s *service) dial(url string, opts ...Option) *Client {
 
 func TestOnlyTheServiceIsTrusted(t *testing.T) {
 	svc, other := newService(t), newService(t)
-	srv := svc.serve(func(w http.ResponseWriter, _ *http.Request) { io.WriteString(w, `"ok"`) })
+	srv := svc.serve(func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, `"ok"`) })
 	var out string
 	if _, err := svc.dial(srv.URL).Get(t.Context(), "/app/x", &out); err != nil || out != "ok" {
 		t.Errorf("own service: %q, %v", out, err)
@@ -185,10 +185,10 @@ func TestErrorsAreTyped(t *testing.T) {
 		switch r.URL.Path {
 		case "/app/json":
 			w.WriteHeader(403)
-			io.WriteString(w, `{"error":{"code":"AuthorizationFailed","message":"no","details":[{"code":"c","message":"m","auth_policy":"p"}]}}`)
+			_, _ = io.WriteString(w, `{"error":{"code":"AuthorizationFailed","message":"no","details":[{"code":"c","message":"m","auth_policy":"p"}]}}`)
 		case "/app/text":
 			w.WriteHeader(502)
-			io.WriteString(w, strings.Repeat("x", 1000))
+			_, _ = io.WriteString(w, strings.Repeat("x", 1000))
 		case "/app/empty":
 			w.WriteHeader(503)
 		}
@@ -271,7 +271,7 @@ func TestRedirectsKeepMethodAndBody(t *testing.T) {
 		primary := svc.serve(func(w http.ResponseWriter, r *http.Request) {
 			body, _ := io.ReadAll(r.Body)
 			w.Header().Set("x-ms-ccf-transaction-id", "2.7")
-			json.NewEncoder(w).Encode(r.Method + " " + r.URL.RequestURI() + " " + string(body))
+			_ = json.NewEncoder(w).Encode(r.Method + " " + r.URL.RequestURI() + " " + string(body))
 		})
 		follower := svc.serve(func(w http.ResponseWriter, r *http.Request) {
 			w.Header().Set("location", primary.URL+r.URL.RequestURI())
@@ -342,10 +342,10 @@ func TestWaitCommittedPollsUntilStatusIsFinal(t *testing.T) {
 				if status == "" {
 					w.Header().Set("connection", "close")
 					w.WriteHeader(500)
-					io.WriteString(w, `{"error":{"code":"SessionConsistencyLost","message":"Started in view 2, now in view 3."}}`)
+					_, _ = io.WriteString(w, `{"error":{"code":"SessionConsistencyLost","message":"Started in view 2, now in view 3."}}`)
 					return
 				}
-				json.NewEncoder(w).Encode(map[string]string{"status": status})
+				_ = json.NewEncoder(w).Encode(map[string]string{"status": status})
 			})
 			err := svc.dial(srv.URL).WaitCommitted(t.Context(), synod.TxID{View: 2, SeqNo: 9})
 			if !errors.Is(err, tt.want) || int(i.Load()) != len(tt.responses) {

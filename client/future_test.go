@@ -37,15 +37,15 @@ func TestProposeAmongFutureOnes(t *testing.T) {
 					t.Error(err)
 				}
 				if created = append(created, h.CreatedAt); h.CreatedAt == 9999999999 {
-					io.WriteString(w, `{"proposalState":"Open"}`)
+					_, _ = io.WriteString(w, `{"proposalState":"Open"}`)
 					return
 				}
 				refused := synod.Errorf(400, synod.CodeProposalCreatedTooLongAgo, "Proposal created too long ago, created_at must be greater than %s", tc.least)
 				text, _ := refused.MarshalJSON()
 				w.WriteHeader(400)
-				w.Write(text)
+				_, _ = w.Write(text)
 			})
-			before := uint64(time.Now().Unix())
+			before := uint64(time.Now().Unix()) //nolint:gosec // a test's numbers are small
 			_, err := NewMember(svc.dial(srv.URL), signer).Propose(t.Context(), []byte("{}"))
 			if (err == nil) != (tc.asked == 2) || len(created) != tc.asked || created[0] < before {
 				t.Errorf("%v, signed at %v", err, created)

@@ -59,7 +59,7 @@ func TestGovernanceRequestsAreSignedByTheMember(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if now := uint64(time.Now().Unix()); h.CreatedAt > now || h.CreatedAt+60 < now {
+		if now := uint64(time.Now().Unix()); h.CreatedAt > now || h.CreatedAt+60 < now { //nolint:gosec // a test's numbers are small
 			t.Errorf("created at %d", h.CreatedAt)
 		}
 		h.CreatedAt = 0
@@ -67,11 +67,11 @@ func TestGovernanceRequestsAreSignedByTheMember(t *testing.T) {
 		w.Header().Set("x-ms-ccf-transaction-id", "2.11")
 		switch {
 		case strings.HasSuffix(r.URL.Path, ":update"):
-			io.WriteString(w, `{"memberId":"m","stateDigest":"d1"}`)
+			_, _ = io.WriteString(w, `{"memberId":"m","stateDigest":"d1"}`)
 		case strings.HasSuffix(r.URL.Path, ":ack"), strings.Contains(r.URL.Path, "unknown"):
 			w.WriteHeader(204)
 		default:
-			io.WriteString(w, `{"proposalId":"`+proposal+`","proposerId":"`+id+`","proposalState":"Open","ballotCount":1}`)
+			_, _ = io.WriteString(w, `{"proposalId":"`+proposal+`","proposerId":"`+id+`","proposalState":"Open","ballotCount":1}`)
 		}
 	})
 	m := NewMember(svc.dial(srv.URL), signer)
@@ -188,15 +188,15 @@ func TestGovernanceReadsDecodeTheResponses(t *testing.T) {
 	srv := svc.serve(func(w http.ResponseWriter, r *http.Request) {
 		switch r.URL.Path {
 		case "/gov/members/proposals":
-			io.WriteString(w, `{"value":[{"proposalId":"p","proposalState":"Open"}]}`)
+			_, _ = io.WriteString(w, `{"value":[{"proposalId":"p","proposalState":"Open"}]}`)
 		case "/gov/members/proposals/" + id:
-			io.WriteString(w, `{"proposalId":"`+id+`","proposalState":"Rejected","finalVotes":{"m":true}}`)
+			_, _ = io.WriteString(w, `{"proposalId":"`+id+`","proposalState":"Rejected","finalVotes":{"m":true}}`)
 		case "/gov/members/proposals/" + id + "/actions":
-			io.WriteString(w, `{"actions":[]}`)
+			_, _ = io.WriteString(w, `{"actions":[]}`)
 		case "/gov/service/members":
-			io.WriteString(w, `{"value":[{"memberId":"m","status":"Active","memberData":null}]}`)
+			_, _ = io.WriteString(w, `{"value":[{"memberId":"m","status":"Active","memberData":null}]}`)
 		case "/node/network":
-			io.WriteString(w, `{"service_status":"Open","current_view":2,"primary_id":null}`)
+			_, _ = io.WriteString(w, `{"service_status":"Open","current_view":2,"primary_id":null}`)
 		default:
 			t.Errorf("asked for %s", r.URL)
 		}
@@ -243,7 +243,7 @@ func TestSignedRequestIsResentAfterPrimaryChangesUnlessOrdered(t *testing.T) {
 					t.Errorf("%s: got %q, %v, want the signed body at /gov/members/proposals:create", r.URL.Path, body, err)
 				}
 				if int(asked.Add(1)) > tt.lost {
-					io.WriteString(w, "{}")
+					_, _ = io.WriteString(w, "{}")
 					return
 				}
 				w.Header().Set("connection", "close")
@@ -251,7 +251,7 @@ func TestSignedRequestIsResentAfterPrimaryChangesUnlessOrdered(t *testing.T) {
 					w.Header().Set("x-ms-ccf-transaction-id", tt.ordered)
 				}
 				w.WriteHeader(500)
-				io.WriteString(w, `{"error":{"code":"SessionConsistencyLost","message":"Started in view 2, now in view 3."}}`)
+				_, _ = io.WriteString(w, `{"error":{"code":"SessionConsistencyLost","message":"Started in view 2, now in view 3."}}`)
 			})
 			_, err := svc.dial(srv.URL).Submit(t.Context(), "members/proposals:create", []byte("signed"))
 			if (err == nil) != (int(tt.asked) > tt.lost) || asked.Load() != tt.asked {

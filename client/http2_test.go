@@ -38,9 +38,9 @@ func TestClientSpeaksTheProtocolOfTheInterface(t *testing.T) {
 			case "/node/network":
 				fmt.Fprintf(w, `{"service_status":"Open","service_certificate":%q}`, s.cert)
 			case "/node/changes":
-				io.WriteString(w, "id: 2.1\ndata: {}\n\n")
+				_, _ = io.WriteString(w, "id: 2.1\ndata: {}\n\n")
 			default:
-				io.WriteString(w, `"ok"`)
+				_, _ = io.WriteString(w, `"ok"`)
 			}
 		})
 		for name, opts := range map[string][]Option{"plain": nil, "with expired certificates": {WithExpiredCertificates()}} {
@@ -64,7 +64,7 @@ func TestClientAsksPrimaryWhenFollowerCannotForward(t *testing.T) {
 	s := newService(t)
 	refuse := func(w http.ResponseWriter) {
 		w.WriteHeader(http.StatusNotImplemented)
-		io.WriteString(w, `{"error":{"code":"NotImplemented","message":"Request cannot be forwarded to primary on HTTP/2 interface."}}`)
+		_, _ = io.WriteString(w, `{"error":{"code":"NotImplemented","message":"Request cannot be forwarded to primary on HTTP/2 interface."}}`)
 	}
 	primary := s.only("h2", func(w http.ResponseWriter, r *http.Request) {
 		body, err := io.ReadAll(r.Body)
@@ -78,7 +78,7 @@ func TestClientAsksPrimaryWhenFollowerCannotForward(t *testing.T) {
 		if err != nil || r.Method != http.MethodPost || r.URL.String() != "/app/x%2Fy?z=1" {
 			t.Errorf("got %s %s, %v, want POST %s", r.Method, r.URL, err, "/app/x%2Fy?z=1")
 		}
-		w.Write(body)
+		_, _ = w.Write(body)
 	})
 	follower := s.only("h2", func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.Path == "/node/primary" && r.Method == http.MethodHead {
@@ -113,7 +113,7 @@ func TestReadsAfterWrites(t *testing.T) {
 			written++
 			panic(http.ErrAbortHandler)
 		}
-		io.WriteString(w, `"primary"`)
+		_, _ = io.WriteString(w, `"primary"`)
 	})
 	follower := s.only("h2", func(w http.ResponseWriter, r *http.Request) {
 		switch {
@@ -122,9 +122,9 @@ func TestReadsAfterWrites(t *testing.T) {
 			w.WriteHeader(http.StatusPermanentRedirect)
 		case r.Method == http.MethodPost:
 			w.WriteHeader(http.StatusNotImplemented)
-			io.WriteString(w, `{"error":{"code":"NotImplemented","message":"Request cannot be forwarded to primary on HTTP/2 interface."}}`)
+			_, _ = io.WriteString(w, `{"error":{"code":"NotImplemented","message":"Request cannot be forwarded to primary on HTTP/2 interface."}}`)
 		default:
-			io.WriteString(w, `"backup"`)
+			_, _ = io.WriteString(w, `"backup"`)
 		}
 	})
 	c := s.dial(follower.URL)

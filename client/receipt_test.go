@@ -60,7 +60,7 @@ func TestReceiptIsWaitedForAndVerified(t *testing.T) {
 			w.WriteHeader(202)
 			return
 		}
-		w.Write(read(t, "receipt-2.40.json"))
+		_, _ = w.Write(read(t, "receipt-2.40.json"))
 	})
 	id := synod.TxID{View: 2, SeqNo: 40}
 	if _, err := svc.dial(srv.URL).Receipt(t.Context(), id, receipt.Options{}); !errors.Is(err, receipt.ErrWrongService) || count.Load() != 3 {

@@ -308,7 +308,7 @@ func (h *history) add(m *member, whole bool) error {
 		}
 		h.places[e.TxID] = bytes.Clone(e.Raw)
 		committed := whole || strings.HasSuffix(p.File, ".committed")
-		if i := int(e.TxID.SeqNo) - 1; committed && i < len(h.order) {
+		if i := int(e.TxID.SeqNo) - 1; committed && i < len(h.order) { //nolint:gosec // a test's numbers are small
 			if other := h.order[i]; !other.IsZero() && other != e.TxID {
 				return fmt.Errorf("%s is committed as %s by another node", e.TxID, other)
 			}

@@ -120,7 +120,7 @@ func noise(t *testing.T, address string) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		t.Cleanup(func() { conn.Close() })
+		t.Cleanup(func() { _ = conn.Close() })
 		b := make([]byte, 1<<i%(1<<16)+1)
 		if _, err := rand.Read(b); err != nil {
 			t.Fatal(err)

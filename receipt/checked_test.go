@@ -18,7 +18,7 @@ func TestReceiptIsReadAsEditorsSaveIt(t *testing.T) {
 	utf16le := func(text []byte) []byte {
 		b := []byte{0xFF, 0xFE}
 		for _, u := range utf16.Encode([]rune(string(text))) {
-			b = append(b, byte(u), byte(u>>8))
+			b = append(b, byte(u), byte(u>>8)) //nolint:gosec // a test's numbers are small
 		}
 		return b
 	}

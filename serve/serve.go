@@ -80,7 +80,7 @@ func run(a *app.App, args []string, stdout io.Writer, machine tee.Machine) int {
 		return exitOK
 	}
 	log.LogAttrs(ctx, slog.LevelInfo, "CCF version: "+Version)
-	log.LogAttrs(ctx, slog.LevelInfo, "Command line: "+strings.Join(os.Args, " "))
+	log.LogAttrs(ctx, slog.LevelInfo, "Command line: "+strings.Join(os.Args, " ")) //nolint:gosec // the host's own words, in the host's log
 	log.LogAttrs(ctx, slog.LevelInfo, "Configuration "+opts.config+":\n"+string(cfg.Text))
 	if err := checkFIPS(log); err != nil {
 		log.LogAttrs(ctx, logfmt.LevelFatal, err.Error())

@@ -305,11 +305,11 @@ func newStub(t *testing.T) *target {
 	ctx, cancel := context.WithCancel(context.Background())
 	web := &http.Server{Handler: s, ReadHeaderTimeout: time.Minute}
 	var parts sync.WaitGroup
-	parts.Go(func() { web.Serve(tls.NewListener(listener, config)) }) //nolint:errcheck // Close ends it
+	parts.Go(func() { _ = web.Serve(tls.NewListener(listener, config)) }) // Close ends it
 	parts.Go(func() { s.finish(ctx) })
 	t.Cleanup(func() {
 		cancel()
-		web.Close() //nolint:errcheck // nothing is lost
+		_ = web.Close() // nothing is lost
 		parts.Wait()
 		if err := s.store.Close(); err != nil {
 			t.Error(err)

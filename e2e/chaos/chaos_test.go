@@ -37,7 +37,7 @@ func TestChaos(t *testing.T) {
 	}
 	seed := *flagSeed
 	if seed == 0 {
-		seed = rand.Uint64()
+		seed = rand.Uint64() //nolint:gosec // a seeded test
 	}
 	root := testkit.Repo()
 	dir, err := os.MkdirTemp("", "synod-chaos-") //nolint:usetesting // it is kept if the run fails
@@ -72,7 +72,7 @@ func TestChaos(t *testing.T) {
 	defer journal.Close()
 	buffer := bufio.NewWriter(journal)
 	w := &workload{service: s, began: time.Now(), rate: *flagRate, clients: 2 * *flagNodes, journal: json.NewEncoder(buffer)}
-	r := &run{t: t, service: s, workload: w, rng: rand.New(rand.NewPCG(seed, 0))}
+	r := &run{t: t, service: s, workload: w, rng: rand.New(rand.NewPCG(seed, 0))} //nolint:gosec // a seeded test
 	working, rest := context.WithCancel(ctx)
 	pulse, err := os.Create(filepath.Join(dir, "pulse"))
 	if err != nil {
@@ -93,7 +93,7 @@ func TestChaos(t *testing.T) {
 		t.Error(flush)
 	}
 	text := strings.Join(r.schedule, "\n") + "\n"
-	if write := os.WriteFile(filepath.Join(dir, "schedule.txt"), []byte(text), 0o644); write != nil {
+	if write := os.WriteFile(filepath.Join(dir, "schedule.txt"), []byte(text), 0o644); write != nil { //nolint:gosec // the test's own file
 		t.Error(write)
 	}
 	if err != nil {

@@ -444,7 +444,7 @@ func (t *truth) complete(n *node) (string, error) {
 		return "", err
 	}
 	dir := filepath.Join(n.dir, "complete")
-	if err := os.Mkdir(dir, 0o755); err != nil {
+	if err := os.Mkdir(dir, 0o755); err != nil { //nolint:gosec // the test's own directory
 		return "", err
 	}
 	link := func(path string) error { return os.Link(path, filepath.Join(dir, filepath.Base(path))) }

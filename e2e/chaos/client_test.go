@@ -187,7 +187,7 @@ func (w *workload) note(o *operation) {
 func (w *workload) run(ctx context.Context, seed uint64) {
 	var clients sync.WaitGroup
 	for i := range w.clients {
-		rng := rand.New(rand.NewPCG(seed, uint64(i)))
+		rng := rand.New(rand.NewPCG(seed, uint64(i))) //nolint:gosec // a seeded test
 		clients.Go(func() {
 			for ctx.Err() == nil {
 				if err := w.session(ctx, rng); err != nil {

@@ -205,7 +205,7 @@ func (l *link) pump(in, out *net.TCPConn, from, to *door) {
 				r, _ := l.to.network.rule(from, to)
 				at := time.Now().Add(r.delay)
 				if r.jitter > 0 {
-					at = at.Add(rand.N(r.jitter))
+					at = at.Add(rand.N(r.jitter)) //nolint:gosec // a seeded test
 				}
 				if at.After(due) {
 					due = at

@@ -146,7 +146,7 @@ func (s *service) start(command string, options map[string]any, snapshot bool) (
 	n := &node{name: fmt.Sprintf("n%d", len(s.nodes)), snapshot: snapshot}
 	s.mu.Unlock()
 	n.dir = filepath.Join(s.dir, n.name)
-	if err := os.Mkdir(n.dir, 0o755); err != nil {
+	if err := os.Mkdir(n.dir, 0o755); err != nil { //nolint:gosec // the test's own directory
 		return nil, err
 	}
 	var err error

@@ -85,7 +85,7 @@ func TestTakenPortIsReportedAndRegained(t *testing.T) {
 		}
 		return false
 	}, func() any { return w.network("net1").Status.Conditions })
-	l.Close()
+	_ = l.Close()
 	w.eventually(time.Minute, "the endpoint", func() bool { return condition(w.network("net1"), model.ConditionAvailable) == "True" }, func() any { return w.network("net1").Status.Conditions })
 	w.user("net1", m).must("PUT", "/app/account/alice", "")
 }

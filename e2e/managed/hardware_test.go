@@ -61,7 +61,7 @@ func runGuestOn(rootFile, name, file string) error {
 	if err != nil {
 		return err
 	}
-	chip, err := root.NewChip(simulated.Model{TCB: snp.TCB{4, 0, 0, 0, 0, 0, 24, 219}, ID: [64]byte{byte(os.Getpid()), byte(os.Getpid() >> 8)}})
+	chip, err := root.NewChip(simulated.Model{TCB: snp.TCB{4, 0, 0, 0, 0, 0, 24, 219}, ID: [64]byte{byte(os.Getpid()), byte(os.Getpid() >> 8)}}) //nolint:gosec // a test's numbers are small
 	if err != nil {
 		return err
 	}

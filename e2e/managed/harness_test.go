@@ -534,18 +534,18 @@ func (w *world) crashing(op *model.Operation, fault int, within time.Duration) [
 		go func() { exited <- cmd.Wait() }()
 		for running := true; running; {
 			select {
-			case <-exited:
+			case <-exited: //nolint:errcheck,gosec // the test only waits for the end
 				running = false
 				died = append(died, strings.TrimSpace(out.String()))
 			case <-time.After(200 * time.Millisecond): // each look opens the database
 				if w.ended_(op) {
 					_ = cmd.Process.Signal(syscall.SIGTERM)
-					<-exited
+					<-exited //nolint:errcheck,gosec // the test only waits for the end
 					return died
 				}
 				if time.Now().After(deadline) {
 					_ = cmd.Process.Kill()
-					<-exited
+					<-exited //nolint:errcheck,gosec // the test only waits for the end
 					w.t.Fatalf("not within %v; died: %q", within, died)
 				}
 			}

@@ -118,7 +118,7 @@ func machine(file string) (tee.Machine, error) {
 	if file == "" {
 		return tee.Machine{Roots: simulated.Trusted(trusted)}, nil
 	}
-	text, err := os.ReadFile(file)
+	text, err := os.ReadFile(file) //nolint:gosec // a file of the test
 	if err != nil {
 		return tee.Machine{}, err
 	}
@@ -129,7 +129,7 @@ func machine(file string) (tee.Machine, error) {
 	if !filepath.IsAbs(d.Root) {
 		d.Root = filepath.Join(filepath.Dir(file), d.Root)
 	}
-	pem, err := os.ReadFile(d.Root)
+	pem, err := os.ReadFile(d.Root) //nolint:gosec // a file of the test
 	if err != nil {
 		return tee.Machine{}, err
 	}
@@ -178,11 +178,11 @@ func replaceContext(dir, from string) error {
 		return nil
 	}
 	for _, name := range []string{"security-policy-base64", "reference-info-base64"} {
-		content, err := os.ReadFile(filepath.Join(from, name))
+		content, err := os.ReadFile(filepath.Join(from, name)) //nolint:gosec // a file of the test
 		if errors.Is(err, os.ErrNotExist) {
-			err = os.RemoveAll(filepath.Join(dir, name))
+			err = os.RemoveAll(filepath.Join(dir, name)) //nolint:gosec // a file of the test
 		} else if err == nil {
-			err = os.WriteFile(filepath.Join(dir, name), content, 0o600)
+			err = os.WriteFile(filepath.Join(dir, name), content, 0o600) //nolint:gosec // a file of the test
 		}
 		if err != nil {
 			return err

@@ -79,7 +79,7 @@ func scriptParams(dir string) testscript.Params {
 			e.Setenv("XDG_STATE_HOME", filepath.Join(e.WorkDir, ".state"))
 			tmp := filepath.Join(e.WorkDir, "tmp")
 			e.Setenv("TMPDIR", tmp)
-			return os.MkdirAll(tmp, 0o755)
+			return os.MkdirAll(tmp, 0o755) //nolint:gosec // the test's own directory
 		},
 		Condition: func(cond string) (bool, error) {
 			// Whether npm ci has brought the sample's packages.
@@ -163,7 +163,7 @@ func cmdFlip(ts *testscript.TestScript, _ bool, args []string) {
 	b := []byte(ts.ReadFile(args[0]))
 	at := number(ts, args[1])
 	b[at] ^= 4
-	ts.Check(os.WriteFile(ts.MkAbs(args[0]), b, 0o644))
+	ts.Check(os.WriteFile(ts.MkAbs(args[0]), b, 0o644)) //nolint:gosec // the test's own file
 }
 
 // truncate FILE SIZE cuts a file.
@@ -194,7 +194,7 @@ func cmdSign(ts *testscript.TestScript, _ bool, args []string) {
 	ts.Check(err)
 	signature, err := key.Sign(rand.Reader, digest, nil)
 	ts.Check(err)
-	ts.Check(os.WriteFile(ts.MkAbs(args[2]), signature, 0o644))
+	ts.Check(os.WriteFile(ts.MkAbs(args[2]), signature, 0o644)) //nolint:gosec // the test's own file
 }
 
 // ready PATTERN waits for a sandbox's sandbox.json, at most a minute, and sets
@@ -227,7 +227,7 @@ func cmdReady(ts *testscript.TestScript, _ bool, args []string) {
 	for i, m := range info.Members {
 		ts.Setenv("MEMBER"+string(rune('0'+i)), m)
 	}
-	ts.Check(os.WriteFile(ts.MkAbs("commands.sh"), []byte("set -e\n"+strings.Join(info.Commands, "\necho\n")+"\n"), 0o644))
+	ts.Check(os.WriteFile(ts.MkAbs("commands.sh"), []byte("set -e\n"+strings.Join(info.Commands, "\necho\n")+"\n"), 0o644)) //nolint:gosec // the test's own file
 }
 
 // field VARIABLE FILE NAME sets a variable to a member of a JSON object.
@@ -257,7 +257,7 @@ func cmdEmpty(ts *testscript.TestScript, _ bool, args []string) {
 func cmdReceipt(ts *testscript.TestScript, _ bool, args []string) {
 	for line := range strings.SplitSeq(ts.ReadFile(args[0]), "\n") {
 		if value, ok := strings.CutPrefix(line, "x-synod-receipt: "); ok {
-			ts.Check(os.WriteFile(ts.MkAbs(args[1]), []byte(strings.TrimSpace(value)), 0o644))
+			ts.Check(os.WriteFile(ts.MkAbs(args[1]), []byte(strings.TrimSpace(value)), 0o644)) //nolint:gosec // the test's own file
 			return
 		}
 	}

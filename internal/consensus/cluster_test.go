@@ -80,7 +80,7 @@ func newGroupOf(t *testing.T, size int, electionTimeout time.Duration, changes .
 		ServiceKey: serviceKey, ServiceKID: identity.ServiceKID(&serviceKey.PublicKey), Now: time.Now,
 	}
 	want := Membership{}
-	for id := uint64(1); id <= uint64(size); id++ {
+	for id := uint64(1); id <= uint64(size); id++ { //nolint:gosec // a test's numbers are small
 		want[id] = true
 		next := maps.Clone(want)
 		g.wanted.Store(&next)

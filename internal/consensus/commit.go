@@ -178,7 +178,7 @@ func (r *Replica) Ordered() synod.SeqNo { return synod.SeqNo(r.ordered.Load()) }
 
 // Uncommitted returns the number of entries that are ordered but not committed.
 func (r *Replica) Uncommitted() int {
-	return int(r.ordered.Load() - uint64(r.committed.Load().SeqNo))
+	return int(r.ordered.Load() - uint64(r.committed.Load().SeqNo)) //nolint:gosec // few entries wait for their commit
 }
 
 // Role returns what this replica knows about the current leader.

@@ -26,7 +26,7 @@ func TestElectionEntryCarriesBytes(t *testing.T) {
 				t.Fatal(err)
 			}
 			g.settle()
-			for id := uint64(1); id <= uint64(voters); id++ {
+			for id := uint64(1); id <= uint64(voters); id++ { //nolint:gosec // a test's numbers are small
 				if got, want := fmt.Sprint(g.committed[id]), "[2.1 opening 2.2 after]"; got != want {
 					t.Errorf("node %d committed %s, want %s", id, got, want)
 				}
@@ -49,7 +49,7 @@ type trial struct {
 func newTrial(t *testing.T, voters int) *trial {
 	g := &trial{t: t, nodes: map[uint64]*raft.RawNode{}, storage: map[uint64]*raft.MemoryStorage{}, committed: map[uint64][]string{}}
 	var ids []uint64
-	for id := uint64(1); id <= uint64(voters); id++ {
+	for id := uint64(1); id <= uint64(voters); id++ { //nolint:gosec // a test's numbers are small
 		ids = append(ids, id)
 	}
 	for _, id := range ids {

@@ -212,7 +212,7 @@ drain:
 			s.reply(synod.TxID{}, err)
 			continue
 		}
-		size := uint64(s.prepared.Size())
+		size := uint64(s.prepared.Size()) //nolint:gosec // a size is not negative
 		if !r.fits(size, s.prepared.WriteSet()) {
 			s.reply(synod.TxID{}, ErrTooMuch)
 			continue
@@ -274,8 +274,8 @@ func checkPlaces(entries []*pb.Entry) {
 // logged records the next entry of the log.
 func (r *Replica) logged(id synod.TxID, ws *kv.WriteSet, size int) {
 	r.last = id.SeqNo
-	r.pending += uint64(size)
-	r.tail = append(r.tail, logged{id, ws, uint64(size)})
+	r.pending += uint64(size)                             //nolint:gosec // a size is not negative
+	r.tail = append(r.tail, logged{id, ws, uint64(size)}) //nolint:gosec // a size is not negative
 }
 
 // undo removes every entry after seqno, because another leader has replaced them.

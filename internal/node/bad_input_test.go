@@ -26,7 +26,7 @@ import (
 func signed(t *testing.T, key, as *identity.Participant, at time.Time, msgType, payload string) []byte {
 	t.Helper()
 	b, err := cosetest.SignGov(key.Key, string(identity.MemberIDOf(as.CertDER)), cose.GovHeader{
-		Alg: -35, MsgType: msgType, HasMsgType: true, CreatedAt: uint64(at.Unix()), HasCreatedAt: true,
+		Alg: -35, MsgType: msgType, HasMsgType: true, CreatedAt: uint64(at.Unix()), HasCreatedAt: true, //nolint:gosec // a test's numbers are small
 	}, []byte(payload))
 	if err != nil {
 		t.Fatal(err)
@@ -113,7 +113,7 @@ export function rubbish() { return 7; }
 			if !strings.HasPrefix(string(got), "HTTP/1.1 400 ") {
 				t.Errorf("noise was answered %q", got)
 			}
-			conn.Close()
+			_ = conn.Close()
 		}
 	})
 	t.Run("constitutions", func(t *testing.T) { s.badConstitutions(t) })

@@ -191,7 +191,7 @@ func (s *service) requestAs(certificate tls.Certificate, r *running, itf, method
 		s.t.Fatal(err)
 	}
 	for i := 0; i < len(header); i += 2 {
-		req.Header.Set(header[i], header[i+1])
+		req.Header.Set(header[i], header[i+1]) //nolint:gosec // a wrong index fails the test
 	}
 	resp, err := c.Do(req)
 	if err != nil {

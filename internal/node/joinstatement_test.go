@@ -57,8 +57,8 @@ func (s *service) register(name string) (signed, receipt []byte) {
 
 // transparent replaces the empty unprotected header of a statement by {396: [receipt]}.
 func transparent(signed, receipt []byte) []byte {
-	at := len(signed) - (2 + 64) - (2 + 32) - 1 // before the payload and the signature
-	return slices.Concat(signed[:at], []byte{0xa1, 0x19, 0x01, 0x8c, 0x81, 0x59, byte(len(receipt) >> 8), byte(len(receipt))}, receipt, signed[at+1:])
+	at := len(signed) - (2 + 64) - (2 + 32) - 1                                                                                                        // before the payload and the signature
+	return slices.Concat(signed[:at], []byte{0xa1, 0x19, 0x01, 0x8c, 0x81, 0x59, byte(len(receipt) >> 8), byte(len(receipt))}, receipt, signed[at+1:]) //nolint:gosec // a test's numbers are small
 }
 
 func nodeJoinPolicy(body string) client.Action {

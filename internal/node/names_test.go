@@ -108,11 +108,11 @@ func oddCells(seed uint64) []cell {
 	add("values", "", "")
 	add("values", "\xff\x00", strings.Repeat("\x00", 100_000))
 	add("public:values", strings.Repeat("k", 100_000), "\xff")
-	r := rand.New(rand.NewPCG(seed, 0))
+	r := rand.New(rand.NewPCG(seed, 0)) //nolint:gosec // a seeded test
 	text := func(most int) string {
 		b := make([]byte, r.IntN(most))
 		for i := range b {
-			b[i] = byte(r.Uint32())
+			b[i] = byte(r.Uint32()) //nolint:gosec // a test's numbers are small
 			if r.IntN(2) == 0 {
 				b[i] %= 0x80
 			}

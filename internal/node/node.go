@@ -183,7 +183,7 @@ func (n *Node) Run(ctx context.Context) error {
 // close releases what Start took.
 func (n *Node) close() {
 	for _, l := range n.listeners.Clients {
-		l.Close()
+		_ = l.Close()
 	}
 	if n.listeners.NodeToNode != nil {
 		_ = n.listeners.NodeToNode.Close()

@@ -208,7 +208,7 @@ func (p planted) wantCleanFiles(t *testing.T, dir string) {
 		if err != nil || e.IsDir() {
 			return err
 		}
-		text, err := os.ReadFile(name)
+		text, err := os.ReadFile(name) //nolint:gosec // the test's own directory
 		found[filepath.Base(filepath.Dir(name))]++
 		p.wantAbsent(t, name, text)
 		if block, _ := pem.Decode(text); block != nil && strings.Contains(block.Type, "PRIVATE") {

@@ -59,7 +59,7 @@ func (s *service) snapshotAfter(r *running, do func()) (name string) {
 	if err != nil {
 		s.t.Fatal(err)
 	}
-	before := int(now.SeqNo)
+	before := int(now.SeqNo) //nolint:gosec // a test's numbers are small
 	do()
 	s.poll("a snapshot", func() error {
 		if list := s.committed(r); len(list) > 0 && seqnoOf(list[0]) > before {

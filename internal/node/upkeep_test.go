@@ -26,7 +26,7 @@ func (s *service) logs(r *running, text string) {
 // auditPasses stops a node, and checks that the audit explains all that is in its ledger.
 func (s *service) auditPasses(r *running) {
 	s.t.Helper()
-	r.stop()
+	_ = r.stop()
 	_, report, err := governance.Directory(s.t.Context(), ledgercheck.Inspect, filepath.Join(r.dir, "ledger"))
 	if err != nil || len(report.Findings) > 0 {
 		s.t.Errorf("audit: %v, %+v", err, report)

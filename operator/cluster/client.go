@@ -30,7 +30,7 @@ func (c *Cluster) Apply(ctx context.Context, manifests string) error {
 }
 
 func (c *Cluster) kubectl(ctx context.Context, input string, args ...string) (string, error) {
-	cmd := exec.CommandContext(ctx, filepath.Join(c.cache, "bin/kubectl"), args...)
+	cmd := exec.CommandContext(ctx, filepath.Join(c.cache, "bin/kubectl"), args...) //nolint:gosec // a program of the test
 	cmd.Env = append(os.Environ(), "KUBECONFIG="+c.kubeconfig)
 	cmd.Stdin = strings.NewReader(input)
 	var out, problems bytes.Buffer

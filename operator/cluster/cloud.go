@@ -33,7 +33,7 @@ func (c *Cluster) startCloud(ctx context.Context) error {
 			return err
 		}
 	}
-	log, err := os.OpenFile(c.control.log("cloud"), os.O_CREATE|os.O_WRONLY|os.O_APPEND, 0o644)
+	log, err := os.OpenFile(c.control.log("cloud"), os.O_CREATE|os.O_WRONLY|os.O_APPEND, 0o644) //nolint:gosec // no secret
 	if err != nil {
 		return err
 	}

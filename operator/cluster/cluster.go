@@ -147,7 +147,7 @@ func (c *Cluster) startCleaner() error {
 			find $groups -depth -type d -exec rmdir {} + 2>/dev/null || sleep 0.1
 		done
 		rm -rf "$1"`
-	c.cleaner = exec.Command("sh", "-c", script, "sh", c.dir)  //nolint:noctx // it outlives this process
+	c.cleaner = exec.Command("sh", "-c", script, "sh", c.dir)  //nolint:gosec,noctx // it outlives this process; a program of the test
 	c.cleaner.SysProcAttr = &syscall.SysProcAttr{Setsid: true} // Ctrl-C must not end it
 	end, err := c.cleaner.StdinPipe()
 	if err != nil {
@@ -193,7 +193,7 @@ func (c *Cluster) connectClients() error {
 	if _, err := c.keys.kubeconfig("inside.json", "admin", apiServer); err != nil {
 		return err
 	}
-	if err := os.WriteFile(filepath.Join(c.dir, "resolv.conf"), []byte("nameserver "+controlAddress+"\nsearch cluster.local\noptions ndots:5\n"), 0o644); err != nil {
+	if err := os.WriteFile(filepath.Join(c.dir, "resolv.conf"), []byte("nameserver "+controlAddress+"\nsearch cluster.local\noptions ndots:5\n"), 0o644); err != nil { //nolint:gosec // no secret
 		return err
 	}
 	trusted := x509.NewCertPool()
@@ -223,7 +223,7 @@ func Binaries(ctx context.Context) (string, error) {
 	for ; ; root = filepath.Dir(root) {
 		script := filepath.Join(root, "operator/cluster/binaries")
 		if _, err := os.Stat(script); err == nil {
-			if out, err := exec.CommandContext(ctx, script).CombinedOutput(); err != nil {
+			if out, err := exec.CommandContext(ctx, script).CombinedOutput(); err != nil { //nolint:gosec // a program of the test
 				return "", fmt.Errorf("%s (%w)", bytes.TrimSpace(out), err)
 			}
 			return filepath.Join(root, ".cache/kubernetes/bin"), nil

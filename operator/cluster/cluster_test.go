@@ -98,7 +98,7 @@ func TestCluster(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	server := &http.Server{Handler: http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, "the test") })}
+	server := &http.Server{Handler: http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, "the test") })} //nolint:gosec // the test's own server
 	defer server.Close()
 	go func() { _ = server.Serve(listener) }()
 	if out := kubectl("exec", "web", "--", "sh", "-c", "wget -qO- http://web.default; wget -qO- http://"+listener.Addr().String()); out != "web\nthe test" {

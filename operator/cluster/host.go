@@ -43,13 +43,13 @@ func (c *Cluster) boot(name string) (*host, error) {
 		}
 	}
 	for _, dir := range []string{filepath.Join(h.dir, "var"), filepath.Join(h.dir, "etc"), h.logs} {
-		if err := os.MkdirAll(dir, 0o755); err != nil {
+		if err := os.MkdirAll(dir, 0o755); err != nil { //nolint:gosec // no secret
 			return nil, err
 		}
 	}
 	h.on, h.off = context.WithCancel(context.Background())
 	// tini ends processes that have lost their parents. cat waits.
-	h.first = exec.Command(filepath.Join(c.cache, "debian/usr/bin/tini-static"), "--", "cat") //nolint:noctx // the host outlives every context
+	h.first = exec.Command(filepath.Join(c.cache, "debian/usr/bin/tini-static"), "--", "cat") //nolint:gosec,noctx // the host outlives every context; a program of the test
 	h.first.SysProcAttr = &syscall.SysProcAttr{Cloneflags: syscall.CLONE_NEWNS | syscall.CLONE_NEWPID | syscall.CLONE_NEWNET | syscall.CLONE_NEWIPC, Setsid: true}
 	power, err := h.first.StdinPipe()
 	if err != nil {
@@ -83,7 +83,7 @@ func (h *host) halt() {
 // command returns a command that will run on the host.
 func (h *host) command(ctx context.Context, name string, args ...string) *exec.Cmd {
 	enter := []string{"--target", fmt.Sprint(h.first.Process.Pid), "--mount", "--net", "--pid", "--ipc", "--", name}
-	cmd := exec.CommandContext(ctx, "nsenter", append(enter, args...)...)
+	cmd := exec.CommandContext(ctx, "nsenter", append(enter, args...)...) //nolint:gosec // a program of the test
 	cmd.Env = []string{
 		"HOME=/root", "LD_LIBRARY_PATH=" + h.cache + "/debian/usr/lib/x86_64-linux-gnu:" + h.cache + "/debian/usr/lib/aarch64-linux-gnu",
 		"PATH=" + h.cache + "/bin:" + h.cache + "/debian/usr/bin:" + h.cache + "/debian/usr/sbin:/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin",
@@ -103,7 +103,7 @@ func (h *host) run(ctx context.Context, name string, args ...string) error {
 // begin starts a process that runs as long as the host, and starts it again if it ends. Its
 // output goes to a file of its name.
 func (h *host) begin(name string, args ...string) error {
-	log, err := os.OpenFile(h.log(name), os.O_CREATE|os.O_WRONLY|os.O_APPEND, 0o644)
+	log, err := os.OpenFile(h.log(name), os.O_CREATE|os.O_WRONLY|os.O_APPEND, 0o644) //nolint:gosec // no secret
 	if err != nil {
 		return err
 	}
@@ -135,7 +135,7 @@ func (h *host) lastLines() string {
 	var b strings.Builder
 	logs, _ := filepath.Glob(h.log("*")) // the pattern is valid
 	for _, name := range logs {
-		text, _ := os.ReadFile(name) // an unreadable log has no lines
+		text, _ := os.ReadFile(name) //nolint:gosec // a file of the test; an unreadable log has no lines
 		lines := strings.Split(strings.TrimSpace(string(text)), "\n")
 		fmt.Fprintf(&b, "\n%s %s: %s", h.name, filepath.Base(name), strings.Join(lines[max(0, len(lines)-3):], "\n  "))
 	}

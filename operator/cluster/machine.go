@@ -122,8 +122,8 @@ func (c *Cluster) startMachine(ctx context.Context, n int) error {
 	}
 	c.set(n, h)
 	bootID := make([]byte, 16)
-	_, _ = rand.Read(bootID) // never fails
-	if err := os.WriteFile(filepath.Join(h.dir, "etc", "boot_id"), []byte(hex.EncodeToString(bootID)), 0o644); err != nil {
+	_, _ = rand.Read(bootID)                                                                                                // never fails
+	if err := os.WriteFile(filepath.Join(h.dir, "etc", "boot_id"), []byte(hex.EncodeToString(bootID)), 0o644); err != nil { //nolint:gosec // no secret
 		return err
 	}
 	// The kubelet wants some settings of the kernel, and would change them for all processes of
@@ -176,7 +176,7 @@ func machinePods(n int) string { return fmt.Sprintf("10.98.%d.0/24", n) }
 func (c *Cluster) connect(ctx context.Context, n int, h *host) error {
 	// The two ends of a cable: one in the switch, the other in the machine. The process number is
 	// that of our own process table, which ip sees because it only enters the network.
-	cable := exec.CommandContext(ctx, "nsenter", fmt.Sprintf("--net=/proc/%d/ns/net", c.control.first.Process.Pid), "sh", "-ec", `
+	cable := exec.CommandContext(ctx, "nsenter", fmt.Sprintf("--net=/proc/%d/ns/net", c.control.first.Process.Pid), "sh", "-ec", ` //nolint:gosec // a program of the test
 		ip link add $1 type veth peer name eth0 netns $2
 		ip link set $1 master br0 up
 		ip route replace $3 via $4`, "sh", h.name, fmt.Sprint(h.first.Process.Pid), machinePods(n), machineAddress(n))
@@ -240,7 +240,7 @@ func (c *Cluster) load(ctx context.Context, h *host) error {
 		if err := h.run(ctx, "ctr", "--namespace", "k8s.io", "images", "import", image); err != nil {
 			return err
 		}
-		if err := os.WriteFile(loaded, nil, 0o644); err != nil {
+		if err := os.WriteFile(loaded, nil, 0o644); err != nil { //nolint:gosec // no secret
 			return err
 		}
 	}

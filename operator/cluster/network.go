@@ -77,7 +77,7 @@ func (c *Cluster) Dial(ctx context.Context, protocol, address string) (net.Conn,
 func (c *Cluster) Command(ctx context.Context, name string, args ...string) *exec.Cmd {
 	names := filepath.Join(c.dir, "resolv.conf")
 	script := `mount --bind "$0" /etc/resolv.conf && exec "$@"`
-	cmd := exec.CommandContext(ctx, "nsenter", append([]string{fmt.Sprintf("--net=/proc/%d/ns/net", c.control.first.Process.Pid), "unshare", "--mount", "sh", "-c", script, names, name}, args...)...)
+	cmd := exec.CommandContext(ctx, "nsenter", append([]string{fmt.Sprintf("--net=/proc/%d/ns/net", c.control.first.Process.Pid), "unshare", "--mount", "sh", "-c", script, names, name}, args...)...) //nolint:gosec // a program of the test
 	cmd.Env = append(os.Environ(), "KUBECONFIG="+c.keys.file("inside.json"), "PATH="+filepath.Join(c.cache, "bin")+":"+os.Getenv("PATH"))
 	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
 	return cmd

@@ -43,7 +43,7 @@ func (s fixture) bucket() bucket {
 		}
 	}
 	b := bucket{fixture: s, dir: s.t.TempDir()}
-	if err := os.Mkdir(filepath.Join(b.dir, "networks"), 0o755); err != nil {
+	if err := os.Mkdir(filepath.Join(b.dir, "networks"), 0o755); err != nil { //nolint:gosec // the test's own directory
 		s.t.Fatal(err)
 	}
 	free, err := s.Listen()

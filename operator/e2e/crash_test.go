@@ -64,7 +64,7 @@ func (s fixture) killOperators() (kills func() int) {
 		s.t.Fatal(err)
 	}
 	s.t.Logf("SYNOD_SEED=%d", seed)
-	random := rand.New(rand.NewPCG(seed, 0))
+	random := rand.New(rand.NewPCG(seed, 0)) //nolint:gosec // a seeded test
 	log, err := os.Create(testkit.Repo(".cache/kubernetes/logs/killed-operators.log"))
 	if err != nil {
 		s.t.Fatal(err)

@@ -60,7 +60,7 @@ func build(name string) error {
 		return err
 	}
 	for _, file := range files {
-		text, err := os.ReadFile(file)
+		text, err := os.ReadFile(file) //nolint:gosec // a file of the build
 		if err != nil {
 			return err
 		}
@@ -78,7 +78,7 @@ func build(name string) error {
 // copyPackages copies the installed packages that are not only for development. With a link,
 // the bundle would name the repository's directory.
 func copyPackages(dir string) error {
-	text, err := os.ReadFile(filepath.Join(dir, "package-lock.json"))
+	text, err := os.ReadFile(filepath.Join(dir, "package-lock.json")) //nolint:gosec // a file of the build
 	if err != nil {
 		return err
 	}

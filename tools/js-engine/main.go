@@ -197,7 +197,7 @@ func translate(wasm []byte) ([]byte, error) {
 	if _, err := output("go", "tool", "wasm2go", "-unsafe", "-pkg", "engine", "-o", out, in); err != nil {
 		return nil, err
 	}
-	source, err := os.ReadFile(out)
+	source, err := os.ReadFile(out) //nolint:gosec // a file of the build
 	if err != nil {
 		return nil, err
 	}
@@ -216,7 +216,7 @@ func translate(wasm []byte) ([]byte, error) {
 }
 
 func output(name string, args ...string) (string, error) {
-	cmd := exec.Command(name, args...)
+	cmd := exec.Command(name, args...) //nolint:gosec // a program of the build
 	cmd.Stderr = os.Stderr
 	b, err := cmd.Output()
 	if err != nil {
@@ -228,7 +228,7 @@ func output(name string, args ...string) (string, error) {
 // writeFile replaces a file in one step, so that a broken run leaves no half.
 func writeFile(path string, data []byte) error {
 	tmp := path + ".tmp"
-	if err := os.WriteFile(tmp, data, 0o644); err != nil {
+	if err := os.WriteFile(tmp, data, 0o644); err != nil { //nolint:gosec // no secret
 		return err
 	}
 	return os.Rename(tmp, path)

@@ -106,7 +106,7 @@ func (p Peer) load(args []string) error {
 		if clients[i], err = p.Connect(config, list[leader]); err != nil {
 			return err
 		}
-		defer clients[i].Close()
+		defer clients[i].Close() //nolint:errcheck // the load has ended
 		if err := clients[i].Put(name(i, 0, *keys), *value); err != nil {
 			return err
 		}

@@ -90,12 +90,12 @@ func connect() (*life, error) {
 	if l.nodes, err = strconv.Atoi(os.Getenv("SYNOD_NODES")); err != nil {
 		return nil, err
 	}
-	member, err := os.ReadFile(os.Getenv("SYNOD_MEMBER"))
+	member, err := os.ReadFile(os.Getenv("SYNOD_MEMBER")) //nolint:gosec // a file of the test
 	if err != nil {
 		return nil, err
 	}
 	l.member = string(member)
-	ca, err := os.ReadFile(os.Getenv("SYNOD_CA"))
+	ca, err := os.ReadFile(os.Getenv("SYNOD_CA")) //nolint:gosec // a file of the test
 	if err != nil {
 		return nil, err
 	}

@@ -167,8 +167,8 @@ func (s *service) expect(what, by string, a client.Action, ballots []string, wan
 			text = "export function vote(proposal, proposerId) { return false; }"
 		}
 		p, err := s.member(name).Vote(s.t.Context(), id, text)
-		if _, got := result(s.t, p, err); !strings.HasPrefix(got, want[i+1]) {
-			s.t.Fatalf("%s: ballot %s: %s, want %s", what, ballot, got, want[i+1])
+		if _, got := result(s.t, p, err); !strings.HasPrefix(got, want[i+1]) { //nolint:gosec // a wrong index fails the test
+			s.t.Fatalf("%s: ballot %s: %s, want %s", what, ballot, got, want[i+1]) //nolint:gosec // a wrong index fails the test
 		}
 	}
 }

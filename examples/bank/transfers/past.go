@@ -85,7 +85,7 @@ func (p *payments) list(c *app.Context, in accountPath) ([]claim, error) {
 		return claims, nil
 	}
 	handle := fnv.New64a() // requests for the same transfers share their handle
-	handle.Write([]byte(in.Account))
+	_, _ = handle.Write([]byte(in.Account))
 	states, err := c.Node().History().States(handle.Sum64(), seqnos, app.DefaultExpiry)
 	if errors.Is(err, app.ErrNotYet) {
 		c.Retry("The transfers are being read")

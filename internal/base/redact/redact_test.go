@@ -30,7 +30,7 @@ func TestSecretFieldsAreNotPrinted(t *testing.T) {
 		t.Errorf("got %v, want %q in place of the user and the password", text, redact.Text)
 	}
 	// What is sent and stored stays as it is.
-	text, err := json.Marshal(c)
+	text, err := json.Marshal(c) //nolint:gosec // it must be hidden
 	if err != nil || string(text) != `{"User":"alice","Password":"hunter2"}` {
 		t.Errorf("got %s, %v, want %s", text, err, `{"User":"alice","Password":"hunter2"}`)
 	}

@@ -18,7 +18,7 @@ import (
 func utf16le(text string) []byte {
 	b := []byte{0xFF, 0xFE}
 	for _, u := range utf16.Encode([]rune(text)) {
-		b = append(b, byte(u), byte(u>>8))
+		b = append(b, byte(u), byte(u>>8)) //nolint:gosec // a test's numbers are small
 	}
 	return b
 }

@@ -248,7 +248,7 @@ func (o *simOptions) runWorkers(ctx context.Context, r *simResult) error {
 
 // worker runs the seeds in a process of their own.
 func (o *simOptions) worker(ctx context.Context, executable string) (*simResult, error) {
-	cmd := exec.CommandContext(ctx, executable, "sim", "--output", "json", "--workers", "1",
+	cmd := exec.CommandContext(ctx, executable, "sim", "--output", "json", "--workers", "1", //nolint:gosec // this program
 		"--seed", strconv.FormatUint(o.first, 10), "--seeds", strconv.FormatUint(o.seeds, 10),
 		"--steps", strconv.Itoa(o.steps), "--nodes", strconv.Itoa(o.nodes), "--readers", strconv.Itoa(o.readers),
 		"--signed="+strconv.FormatBool(o.signed), "--life="+strconv.FormatBool(o.life))

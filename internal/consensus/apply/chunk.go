@@ -35,7 +35,7 @@ func (c *chunker) added(seqno synod.SeqNo, size int, endsBefore, endsAfter, forc
 	if endsBefore {
 		c.total, c.lastEnd = 0, seqno-1
 	}
-	c.total += uint64(size)
+	c.total += uint64(size) //nolint:gosec // a size is not negative
 	if force {
 		c.forced = seqno
 	}

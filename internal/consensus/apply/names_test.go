@@ -17,7 +17,7 @@ func randomWrites(r *rand.Rand, tx *kv.Tx) {
 	text := func(most int) []byte {
 		b := make([]byte, r.IntN(most))
 		for i := range b {
-			b[i] = byte(r.Uint32())
+			b[i] = byte(r.Uint32()) //nolint:gosec // a test's numbers are small
 		}
 		return b
 	}
@@ -40,7 +40,7 @@ func randomWrites(r *rand.Rand, tx *kv.Tx) {
 // that a leader without a rule for names has ordered. Both see the same.
 func TestReceiveWhatIsOrdered(t *testing.T) {
 	leader, follower := newFixture(), newFixture()
-	r := rand.New(rand.NewPCG(1, 2))
+	r := rand.New(rand.NewPCG(1, 2)) //nolint:gosec // a seeded test
 	refusals := 0
 	for range 3000 {
 		tx := leader.store.Begin()

@@ -130,7 +130,7 @@ func layOut(ws *kv.WriteSet, claims [32]byte) frame {
 	copy(buf[claimsAt:], claims[:])
 	buf = kv.AppendDomain(buf, ws, true)
 	private := len(buf)
-	binary.LittleEndian.PutUint64(buf[ledger.LengthAt:], uint64(private-ledger.PublicAt))
+	binary.LittleEndian.PutUint64(buf[ledger.LengthAt:], uint64(private-ledger.PublicAt)) //nolint:gosec // a size is not negative
 	if ws.HasPrivate() {
 		buf = kv.AppendDomain(buf, ws, false)
 	}

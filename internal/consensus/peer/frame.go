@@ -136,7 +136,7 @@ func (h hello) encode() []byte {
 	content := binary.LittleEndian.AppendUint16(nil, h.oldest)
 	content = binary.LittleEndian.AppendUint16(content, h.newest)
 	for _, text := range []string{h.to, node, client} {
-		content = append(content, byte(len(text)))
+		content = append(content, byte(len(text))) //nolint:gosec // an ID, or an address of at most addressMax bytes
 		content = append(content, text...)
 	}
 	return append(appendHeader(nil, kindHello, len(content)), content...)

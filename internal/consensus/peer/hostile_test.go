@@ -25,7 +25,7 @@ func (n *testNode) authenticated(t *testing.T, to *testNode) *wire {
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() { conn.Close() })
+	t.Cleanup(func() { _ = conn.Close() })
 	raw := &paced{Conn: conn}
 	w := newWire(raw, tls.Client(raw, n.clientTLS(to.id)))
 	if err := n.greet(t.Context(), w, to.id); err != nil {
@@ -114,8 +114,8 @@ func recordHello(t *testing.T, c *tls.Config) []byte {
 	if err != nil {
 		t.Fatal(err)
 	}
-	there.Close()
-	here.Close()
+	_ = there.Close()
+	_ = here.Close()
 	return b[:n]
 }
 
@@ -212,7 +212,7 @@ func TestWrongHelloIsRefusedWithItsReason(t *testing.T) {
 		}
 		_ = tc.CloseWrite()
 		response, _ := io.ReadAll(tc)
-		conn.Close()
+		_ = conn.Close()
 		if c.want == "" && len(response) != 0 || c.want != "" && (len(response) < headerSize || kind(response[4]) != kindRefusal ||
 			!strings.Contains(string(response), c.want)) {
 			t.Errorf("%s: response %q", name, response)

@@ -177,7 +177,7 @@ func TestPeerRedialsAtOnceWhenContacted(t *testing.T) {
 	inBubble(t, nil, func(t *testing.T, net *memNet, a, b *testNode) {
 		ln := net.listen("a")
 		b.Send(a.id, []byte("1"))
-		ln.Close()
+		_ = ln.Close()
 		time.Sleep(time.Minute - time.Millisecond)
 		for i := 0; i < 3; i++ { // the wait is at its longest just after an attempt
 			n := len(net.dialled())

@@ -47,7 +47,7 @@ func TestMessagesArriveInOrderAmongThreeNodes(t *testing.T) {
 			if err != nil || string(response) != "re x" {
 				t.Fatalf("Call = %q, %v", response, err)
 			}
-			if st := a.stat(b.id); !st.Connected || !st.Accepted || st.Dropped+uint64(st.Queued+st.QueuedBytes+st.Calls) != 0 || st.LastError != "" {
+			if st := a.stat(b.id); !st.Connected || !st.Accepted || st.Dropped+uint64(st.Queued+st.QueuedBytes+st.Calls) != 0 || st.LastError != "" { //nolint:gosec // a test's numbers are small
 				t.Errorf("Stats: %+v", st)
 			}
 		}
@@ -85,7 +85,7 @@ func TestMessagesOfEachSizeArriveWhole(t *testing.T) {
 	a, b := s.node(), s.node().serve(nil)
 	s.set(a.id, "")
 	for _, size := range []int{0, 1, 1 << 14, bufferSize - headerSize, bufferSize, largeFrameMin - 1, largeFrameMin, MessageMax} {
-		m := bytes.Repeat([]byte{byte(size), 7}, size/2+1)[:size]
+		m := bytes.Repeat([]byte{byte(size), 7}, size/2+1)[:size] //nolint:gosec // a test's numbers are small
 		r := a.deliver(t, b, m)
 		if !bytes.Equal(r.m, m) || r.from != a.id {
 			t.Fatalf("%d bytes: %d arrived", size, len(r.m))
@@ -167,7 +167,7 @@ func TestServeEndsWithItsContextOrListener(t *testing.T) {
 	if _, err := io.ReadAll(conn); err != nil && !errors.Is(err, net.ErrClosed) {
 		t.Logf("the connection ended with %v", err)
 	}
-	conn.Close()
+	_ = conn.Close()
 	if err := n.Serve(t.Context(), ln); !errors.Is(err, net.ErrClosed) {
 		t.Errorf("Serve on a closed listener: %v", err)
 	}

@@ -34,7 +34,7 @@ func ledgerOfCCF(t *testing.T) (dir string, log *ledger.Log, read func() *recove
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() { log.Close() })
+	t.Cleanup(func() { _ = log.Close() })
 	read = func() *recovery.Outcome {
 		t.Helper()
 		out, err := recovery.Public(t.Context(), log, kv.New(), recovery.Begin{}, func(synod.TxID) {})
@@ -130,7 +130,7 @@ func TestViewOfAnUnsignedEntryIsDropped(t *testing.T) {
 	if got.Last != want.Last || got.Present != next || !slices.Equal(got.ViewStarts, want.ViewStarts) {
 		t.Errorf("believed up to %s of %d, views begin at %d; want up to %s, views at %d", got.Last, got.Present, got.ViewStarts, want.Last, want.ViewStarts)
 	}
-	if len(want.ViewStarts) != int(want.Last.View) {
+	if len(want.ViewStarts) != int(want.Last.View) { //nolint:gosec // a test's numbers are small
 		t.Errorf("%d views up to %s", len(want.ViewStarts), want.Last)
 	}
 	if cap(got.ViewStarts) > 1000 {

@@ -10,12 +10,12 @@ func appendHead(dst []byte, major byte, n uint64) []byte {
 	case n < 1<<8:
 		return append(dst, major|24, byte(n))
 	case n < 1<<16:
-		return append(dst, major|25, byte(n>>8), byte(n))
+		return append(dst, major|25, byte(n>>8), byte(n)) //nolint:gosec // takes single bytes of the number
 	case n < 1<<32:
-		return append(dst, major|26, byte(n>>24), byte(n>>16), byte(n>>8), byte(n))
+		return append(dst, major|26, byte(n>>24), byte(n>>16), byte(n>>8), byte(n)) //nolint:gosec // takes single bytes of the number
 	default:
-		return append(dst, major|27, byte(n>>56), byte(n>>48), byte(n>>40), byte(n>>32),
-			byte(n>>24), byte(n>>16), byte(n>>8), byte(n))
+		return append(dst, major|27, byte(n>>56), byte(n>>48), byte(n>>40), byte(n>>32), //nolint:gosec // takes single bytes of the number
+			byte(n>>24), byte(n>>16), byte(n>>8), byte(n)) //nolint:gosec // takes single bytes of the number
 	}
 }
 
@@ -41,8 +41,8 @@ func appendBool(dst []byte, v bool) []byte {
 	return append(dst, majorSimple<<5|20)
 }
 
-func appendArray(dst []byte, n int) []byte { return appendHead(dst, majorArray, uint64(n)) }
+func appendArray(dst []byte, n int) []byte { return appendHead(dst, majorArray, uint64(n)) } //nolint:gosec // a size is not negative
 
-func appendMap(dst []byte, n int) []byte { return appendHead(dst, majorMap, uint64(n)) }
+func appendMap(dst []byte, n int) []byte { return appendHead(dst, majorMap, uint64(n)) } //nolint:gosec // a size is not negative
 
 const cborNull = majorSimple<<5 | 22

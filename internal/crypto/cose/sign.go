@@ -79,7 +79,7 @@ func sigStructure(protected []byte, payloadLen int) []byte {
 	b = appendText(b, "Signature1")
 	b = appendBytes(b, protected)
 	b = appendBytes(b, nil)
-	return appendHead(b, majorBytes, uint64(payloadLen))
+	return appendHead(b, majorBytes, uint64(payloadLen)) //nolint:gosec // a size is not negative
 }
 
 func (a algorithm) digest(protected, payload []byte) []byte {

@@ -248,11 +248,11 @@ func clientAuthOnly() pkix.Extension { // extended key usage 1.3.6.1.5.5.7.3.2
 }
 
 func skiExtension(id []byte) pkix.Extension {
-	return pkix.Extension{Id: oidSKI, Value: append([]byte{4, byte(len(id))}, id...)}
+	return pkix.Extension{Id: oidSKI, Value: append([]byte{4, byte(len(id))}, id...)} //nolint:gosec // a key ID has 20 bytes
 }
 
 func akiExtension(id []byte) pkix.Extension {
-	return pkix.Extension{Id: oidAKI, Value: append([]byte{0x30, byte(len(id) + 2), 0x80, byte(len(id))}, id...)}
+	return pkix.Extension{Id: oidAKI, Value: append([]byte{0x30, byte(len(id) + 2), 0x80, byte(len(id))}, id...)} //nolint:gosec // a key ID has 20 bytes
 }
 
 // ParseCSR reads a certificate request in PEM, and verifies its signature.

@@ -49,7 +49,7 @@ func WrapAES(key, target []byte) ([]byte, error) {
 	padded := (len(target) + semiblock - 1) / semiblock * semiblock
 	out := make([]byte, semiblock+padded)
 	binary.BigEndian.PutUint32(out, prefix)
-	binary.BigEndian.PutUint32(out[4:], uint32(len(target)))
+	binary.BigEndian.PutUint32(out[4:], uint32(len(target))) //nolint:gosec // a key is far smaller than 4 GiB
 	copy(out[semiblock:], target)
 	if padded == semiblock {
 		block.Encrypt(out, out)
@@ -64,7 +64,7 @@ func wrapBlocks(block cipher.Block, out []byte) {
 	padded := len(out) - semiblock
 	var b [2 * semiblock]byte
 	copy(b[:semiblock], out)
-	for t := uint64(1); t <= uint64(rounds*padded/semiblock); t++ {
+	for t := uint64(1); t <= uint64(rounds*padded/semiblock); t++ { //nolint:gosec // a size is not negative
 		r := out[semiblock+int(t-1)*semiblock%padded:][:semiblock]
 		copy(b[semiblock:], r)
 		block.Encrypt(b[:], b[:])
@@ -127,7 +127,7 @@ func targetSize(initial, target []byte) (int, bool) {
 	var rest byte
 	for i, c := range target[len(target)-semiblock:] {
 		isPad := subtle.ConstantTimeLessOrEq(semiblock-int(pad%semiblock), i)
-		rest |= c & byte(-isPad)
+		rest |= c & byte(-isPad) //nolint:gosec // a mask of all bits or none
 	}
 	ok &= subtle.ConstantTimeByteEq(rest, 0)
 	return int(length), ok == 1

@@ -12,10 +12,10 @@ type level struct {
 }
 
 // at returns the subtree with index i, which must be held.
-func (l *level) at(i uint64) *Hash { return &l.hashes[l.head+int(i-l.first)] }
+func (l *level) at(i uint64) *Hash { return &l.hashes[l.head+int(i-l.first)] } //nolint:gosec // an index of hashes in memory
 
 // end is the index after the last subtree.
-func (l *level) end() uint64 { return l.first + uint64(len(l.hashes)-l.head) }
+func (l *level) end() uint64 { return l.first + uint64(len(l.hashes)-l.head) } //nolint:gosec // a size is not negative
 
 // dropBefore forgets subtrees with an index below i. What is left moves to the
 // front once no more remains than was dropped, so that the cost per dropped
@@ -25,7 +25,7 @@ func (l *level) dropBefore(i uint64) {
 		return
 	}
 	i = min(i, l.end())
-	l.head += int(i - l.first)
+	l.head += int(i - l.first) //nolint:gosec // an index of hashes in memory
 	l.first = i
 	live := len(l.hashes) - l.head
 	if live > l.head {
@@ -45,5 +45,5 @@ func (l *level) cutFrom(i uint64) {
 	if i >= l.end() {
 		return
 	}
-	l.hashes = l.hashes[:l.head+int(max(i, l.first)-l.first)]
+	l.hashes = l.hashes[:l.head+int(max(i, l.first)-l.first)] //nolint:gosec // an index of hashes in memory
 }

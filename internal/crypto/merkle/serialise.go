@@ -35,7 +35,7 @@ func (t *Tree) Serialise(from, to uint64) ([]byte, error) {
 		return nil, fmt.Errorf("%w: serialise %d..%d", ErrRange, from, to)
 	}
 	count := to - from + 1
-	out := make([]byte, 0, headerSize+hashSize*(int(count)+bits.OnesCount64(from)))
+	out := make([]byte, 0, headerSize+hashSize*(int(count)+bits.OnesCount64(from))) //nolint:gosec // the leaves are in memory
 	out = binary.BigEndian.AppendUint64(out, count)
 	out = binary.BigEndian.AppendUint64(out, from)
 	for i := from; i <= to; i++ {
@@ -58,7 +58,7 @@ func Deserialise(b []byte) (*Tree, error) {
 	count, from := binary.BigEndian.Uint64(b), binary.BigEndian.Uint64(b[8:])
 	b = b[headerSize:]
 	held := uint64(len(b) / hashSize)
-	extras := uint64(bits.OnesCount64(from))
+	extras := uint64(bits.OnesCount64(from)) //nolint:gosec // a size is not negative
 	switch {
 	case len(b)%hashSize != 0:
 		return nil, fmt.Errorf("%w: %d bytes of hashes", ErrMalformed, len(b))

@@ -110,7 +110,7 @@ func leavesTo(n uint64) []Hash {
 // checkTree compares everything that a tree returns with the definition.
 func checkTree(t *testing.T, tree *Tree, leaves []Hash) {
 	t.Helper()
-	if tree.MaxIndex() != uint64(len(leaves)-1) {
+	if tree.MaxIndex() != uint64(len(leaves)-1) { //nolint:gosec // a test's numbers are small
 		t.Fatalf("max index %d, want %d", tree.MaxIndex(), len(leaves)-1)
 	}
 	if got, want := tree.Root(), reference(leaves); got != want {
@@ -149,7 +149,7 @@ func TestTreeMatchesItsDefinitionAtEachSize(t *testing.T) {
 
 func TestTreeMatchesItsDefinitionAfterRandomOperations(t *testing.T) {
 	for seed := range uint64(20) {
-		rng := rand.New(rand.NewPCG(seed, 1))
+		rng := rand.New(rand.NewPCG(seed, 1)) //nolint:gosec // a seeded test
 		tree, leaves := New(), leavesTo(0)
 		for range 60 {
 			switch op := rng.IntN(10); {

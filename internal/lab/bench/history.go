@@ -110,8 +110,8 @@ func (s *Suite) pastRow(ctx context.Context, t io.Writer, service *Service, name
 
 // spreadOver is the nth of numbers all over the ledger, each once while n is small.
 func spreadOver(n int, last synod.SeqNo) synod.SeqNo {
-	const stride = 7919 // a prime: neighbours are far apart
-	return 1 + synod.SeqNo(uint64(n+1)*stride%uint64(last-1))
+	const stride = 7919                                       // a prime: neighbours are far apart
+	return 1 + synod.SeqNo(uint64(n+1)*stride%uint64(last-1)) //nolint:gosec // a small number that is not negative
 }
 
 // scan pages through all that was written under each key, as a client does.

@@ -15,7 +15,7 @@ import (
 // "<!-- bench NAME -->" and "<!-- /bench -->" for each section NAME that has figures, and writes
 // the plots into the directory "images" beside the page. Other text stays.
 func (s *Suite) WritePage(path string) error {
-	page, err := os.ReadFile(path)
+	page, err := os.ReadFile(path) //nolint:gosec // a file of the test
 	if err != nil {
 		return err
 	}
@@ -29,7 +29,7 @@ func (s *Suite) WritePage(path string) error {
 		if p, ok := plots[part.name]; ok {
 			name := "images/bench-" + part.name + ".svg"
 			file := filepath.Join(filepath.Dir(path), filepath.FromSlash(name))
-			if err := os.MkdirAll(filepath.Dir(file), 0o755); err != nil {
+			if err := os.MkdirAll(filepath.Dir(file), 0o755); err != nil { //nolint:gosec // no secret
 				return err
 			}
 			if err := os.WriteFile(file, p.svg(figures), 0o644); err != nil { //nolint:gosec // a page for all

@@ -121,7 +121,7 @@ func (c *cluster) start(ctx context.Context, scratch string, servers int) (err e
 	}
 	c.urls = urls[:servers]
 	for i := range servers {
-		cmd := exec.CommandContext(ctx, c.binary, append([]string{"serve"}, c.flags(c, i, c.urls, urls[servers:])...)...)
+		cmd := exec.CommandContext(ctx, c.binary, append([]string{"serve"}, c.flags(c, i, c.urls, urls[servers:])...)...) //nolint:gosec // a program of the test
 		log, err := os.Create(c.path(fmt.Sprintf("m%d.log", i)))
 		if err != nil {
 			return err
@@ -155,7 +155,7 @@ func (c *cluster) stop() error {
 // its next write when the last one is acknowledged. In the result, the leader's CPU time
 // comes first. With the flag --proofs, the clients request proofs of earlier writes instead, and with --reads the values.
 func (c *cluster) load(ctx context.Context, connections int, d time.Duration, flags ...string) (Result, error) {
-	cmd := exec.CommandContext(ctx, c.binary, "load",
+	cmd := exec.CommandContext(ctx, c.binary, "load", //nolint:gosec // a program of the test
 		"--endpoints", strings.Join(c.urls, ","), "--cert", c.path("cert.pem"), "--key", c.path("key.pem"),
 		"--connections", strconv.Itoa(connections), "--duration", d.String(), "--keys", strconv.Itoa(keys), "--value", message)
 	cmd.Args = append(cmd.Args, flags...)

@@ -38,7 +38,7 @@ func startPlain(ctx context.Context, bin, scratch string) (*plain, error) {
 	if err != nil {
 		return nil, err
 	}
-	p := &plain{cmd: exec.CommandContext(ctx, binary, cert, key)}
+	p := &plain{cmd: exec.CommandContext(ctx, binary, cert, key)} //nolint:gosec // a program of the test
 	p.TLS = &tls.Config{RootCAs: x509.NewCertPool(), MinVersion: tls.VersionTLS12}
 	p.TLS.RootCAs.AddCert(pair.Leaf)
 	out, err := p.cmd.StdoutPipe()

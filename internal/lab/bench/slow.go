@@ -64,7 +64,7 @@ func (s *Suite) slowReaders(ctx context.Context, service *Service) error {
 			return err
 		}
 		defer c.Close()
-		defer context.AfterFunc(ctx, func() { c.Close() })()
+		defer context.AfterFunc(ctx, func() { _ = c.Close() })()
 		// A session that has written is forwarded from then on. Whether it got its response in
 		// time does not matter here.
 		if _, err := c.exchange(post(0, 0)); err != nil {
@@ -121,10 +121,10 @@ func (s *Suite) slowWriters(ctx context.Context, service *Service) error {
 			if err != nil {
 				return err
 			}
-			stop := context.AfterFunc(ctx, func() { c.Close() })
+			stop := context.AfterFunc(ctx, func() { _ = c.Close() })
 			a, err := c.exchange(request)
 			stop()
-			c.Close()
+			_ = c.Close()
 			switch {
 			case err == nil && a.status == 200:
 				written.Add(1)

@@ -40,7 +40,7 @@ func (s *soak) under(each int, event func()) {
 	for i := range errs {
 		u := &user{
 			soak: s, target: s.Nodes[i%len(s.Nodes)].Target, writes: i < soakWriters, bearer: s.issuer.bearer(s, i),
-			random: rand.New(rand.NewPCG(uint64(s.round), uint64(i))), committed: "2.1",
+			random: rand.New(rand.NewPCG(uint64(s.round), uint64(i))), committed: "2.1", //nolint:gosec // a seeded test
 		}
 		started.Add(1)
 		wg.Go(func() {

@@ -50,7 +50,7 @@ func (w *world) write() {
 		c.wrote++
 		op := operation{write: true, key: w.rng.IntN(keyCount), value: c.wrote, call: c.tick()}
 		var err error
-		if op.id, err = n.put(key(uint64(op.key)), []byte(strconv.Itoa(op.value))); err != nil {
+		if op.id, err = n.put(key(uint64(op.key)), []byte(strconv.Itoa(op.value))); err != nil { //nolint:gosec // a small number that is not negative
 			continue
 		}
 		c.ordered = append(c.ordered, op.id)
@@ -142,7 +142,7 @@ func (w *world) finish(op operation) {
 func (w *world) valueAt(n *node, k int) int {
 	tx := n.store.BeginCompacted()
 	defer tx.Release()
-	b, found := tx.Get(records, key(uint64(k)))
+	b, found := tx.Get(records, key(uint64(k))) //nolint:gosec // a small number that is not negative
 	if !found {
 		return 0
 	}

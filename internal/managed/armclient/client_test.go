@@ -114,7 +114,7 @@ func TestListFollowsNextLink(t *testing.T) {
 			fmt.Fprint(w, `{"value":[3]}`)
 			return
 		}
-		fmt.Fprintf(w, `{"value":[1,2],"nextLink":"https://%s/list?api-version=x&page=2"}`, r.Host)
+		fmt.Fprintf(w, `{"value":[1,2],"nextLink":"https://%s/list?api-version=x&page=2"}`, r.Host) //nolint:gosec // the test's own server
 	})
 	var got []int
 	if err := List(t.Context(), c, "/list", func(n int) error { got = append(got, n); return nil }); err != nil || fmt.Sprint(got) != "[1 2 3]" {

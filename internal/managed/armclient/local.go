@@ -36,7 +36,7 @@ type Info struct {
 // ReadInfo describes the server that runs on a data directory. The error wraps
 // fs.ErrNotExist if no server runs there.
 func ReadInfo(data string) (*Info, error) {
-	text, err := os.ReadFile(filepath.Join(data, InfoFile))
+	text, err := os.ReadFile(filepath.Join(data, InfoFile)) //nolint:gosec // a file that the user has named
 	if err != nil {
 		return nil, err
 	}

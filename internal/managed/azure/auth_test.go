@@ -314,8 +314,8 @@ func TestServesTLSWithRenewalAndClientCertificates(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	server := &http.Server{Handler: s, ErrorLog: slog.NewLogLogger(slog.DiscardHandler, slog.LevelInfo)}
-	go server.Serve(listener) //nolint:errcheck // ends with Close
+	server := &http.Server{Handler: s, ErrorLog: slog.NewLogLogger(slog.DiscardHandler, slog.LevelInfo)} //nolint:gosec // the test's own server
+	go server.Serve(listener)                                                                            //nolint:errcheck // ends with Close
 	defer server.Close()
 	pool := x509.NewCertPool()
 	pool.AddCert(authority.Certificate())

@@ -39,8 +39,8 @@ func BenchmarkHundredNetworks(b *testing.B) {
 	if err != nil {
 		b.Fatal(err)
 	}
-	web := &http.Server{Handler: s, ErrorLog: slog.NewLogLogger(slog.DiscardHandler, slog.LevelInfo)}
-	go web.Serve(listener) //nolint:errcheck // ends with Close
+	web := &http.Server{Handler: s, ErrorLog: slog.NewLogLogger(slog.DiscardHandler, slog.LevelInfo)} //nolint:gosec // the test's own server
+	go web.Serve(listener)                                                                            //nolint:errcheck // ends with Close
 	defer web.Close()
 	pool := x509.NewCertPool()
 	pool.AddCert(authority.Certificate())

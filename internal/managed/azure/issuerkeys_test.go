@@ -148,14 +148,14 @@ func TestIssuerThatMoved(t *testing.T) {
 				(*there)(w, r)
 				return
 			}
-			http.Redirect(w, r, r.URL.Path+"?moved", http.StatusMovedPermanently)
+			http.Redirect(w, r, r.URL.Path+"?moved", http.StatusMovedPermanently) //nolint:gosec // the test's own server
 		})
 		return &h
 	}
 	s.metadata.Store(moved(metadata))
 	s.keys.Store(moved(keys))
 	s.ask(t, 403, nil)
-	circle := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { http.Redirect(w, r, r.URL.Path, http.StatusFound) })
+	circle := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { http.Redirect(w, r, r.URL.Path, http.StatusFound) }) //nolint:gosec // the test's own server
 	s = newSignIn(t)
 	s.keys.Store(&circle)
 	s.ask(t, 503, nil)

@@ -407,7 +407,7 @@ func (c *call) send(status int, body []byte) error {
 	c.w.Header().Set("Content-Length", strconv.Itoa(len(body)))
 	c.w.WriteHeader(status)
 	if c.r.Method != http.MethodHead {
-		c.w.Write(body) //nolint:errcheck // the client went away
+		_, _ = c.w.Write(body) // the client went away
 	}
 	return nil
 }

@@ -22,7 +22,7 @@ import (
 
 const (
 	// tokenPrefix begins each access token, so that scanners for leaked secrets can find it.
-	tokenPrefix = "synod_pat_"
+	tokenPrefix = "synod_pat_" //nolint:gosec // a name, and no secret
 	// tokenUseInterval is the time between two records of a token's use.
 	tokenUseInterval = time.Minute
 )

@@ -80,7 +80,7 @@ func committedNames(t *testing.T) (names []string) {
 	slices.SortFunc(names, func(a, b string) int {
 		x, _ := ledger.ParseName(a)
 		y, _ := ledger.ParseName(b)
-		return int(x.Start) - int(y.Start)
+		return int(x.Start) - int(y.Start) //nolint:gosec // a test's numbers are small
 	})
 	return names
 }

@@ -114,7 +114,7 @@ func TestIndexResumesAfterEachFile(t *testing.T) {
 	slices.SortFunc(files, func(a, b os.DirEntry) int {
 		x, _ := ledger.ParseName(a.Name())
 		y, _ := ledger.ParseName(b.Name())
-		return int(x.Start) - int(y.Start)
+		return int(x.Start) - int(y.Start) //nolint:gosec // a test's numbers are small
 	})
 	dir, path := t.TempDir(), filepath.Join(t.TempDir(), "index")
 	for i, f := range files {

@@ -126,7 +126,7 @@ func TestDamageDoesNotStopRecording(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer f.Close()
-	if _, err := f.WriteAt([]byte("torn"), offset(1, 0, uint32(made.Unix())+20)+30); err != nil {
+	if _, err := f.WriteAt([]byte("torn"), offset(1, 0, uint32(made.Unix())+20)+30); err != nil { //nolint:gosec // a test's numbers are small
 		t.Fatal(err)
 	}
 	s, said := open(t, dir) // a restart

@@ -114,7 +114,7 @@ func (s *Store) record(n model.Network, at time.Time, samples []Sample) error {
 // openFile opens the file of a network for writing. It puts a file aside that is no history.
 func (s *Store) openFile(n model.Network) (*os.File, error) {
 	name, want := s.fileOf(n), header(n)
-	f, err := os.OpenFile(name, os.O_RDWR|os.O_CREATE, 0o600)
+	f, err := os.OpenFile(name, os.O_RDWR|os.O_CREATE, 0o600) //nolint:gosec // a file in the server's own directories
 	if err != nil {
 		return nil, fmt.Errorf("metrics history: %w", err)
 	}

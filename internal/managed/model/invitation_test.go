@@ -38,7 +38,7 @@ func TestInvitationIsAcceptedOnce(t *testing.T) {
 	results := make([]error, 8)
 	for n := range results {
 		all.Go(func() {
-			_, results[n] = s.AcceptInvitation(t.Context(), digest, strings.Repeat("ab", 31)+string(rune('0'+n))+"0", "certificate", "key")
+			_, results[n] = s.AcceptInvitation(t.Context(), digest, strings.Repeat("ab", 31)+string(rune('0'+n))+"0", "certificate", "key") //nolint:gosec // a test's numbers are small
 		})
 	}
 	all.Wait()

@@ -71,7 +71,7 @@ func keepPrivate(path string) error {
 // seal encrypts plain for one place in the store, which where names. unseal rejects the result in
 // any other place.
 func (s *Store) seal(where string, plain []byte) []byte {
-	return s.aead.Seal(nil, nil, plain, []byte(where))
+	return s.aead.Seal(nil, nil, plain, []byte(where)) //nolint:gosec // the cipher chooses a random nonce
 }
 
 func (s *Store) unseal(where string, sealed []byte) ([]byte, error) {

@@ -318,7 +318,7 @@ func TestConcurrentWritersAllSucceed(t *testing.T) {
 // enter: a new one, and one that release 0.1.0 was killed with.
 func TestStoreIsPrivate(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "server.db")
-	if err := os.WriteFile(path, nil, 0o644); err != nil {
+	if err := os.WriteFile(path, nil, 0o644); err != nil { //nolint:gosec // the test's own file
 		t.Fatal(err)
 	}
 	for range 2 {
@@ -340,7 +340,7 @@ func TestStoreIsPrivate(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if err := os.WriteFile(filepath.Join(filepath.Dir(path), filepath.Base(name)), content, 0o644); err != nil {
+			if err := os.WriteFile(filepath.Join(filepath.Dir(path), filepath.Base(name)), content, 0o644); err != nil { //nolint:gosec // the test's own file
 				t.Fatal(err)
 			}
 		}

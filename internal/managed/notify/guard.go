@@ -92,7 +92,7 @@ func own(ip netip.Addr) bool {
 	if err != nil { // our systemd unit hides the interfaces, but only their addresses can be bound
 		conn, err := net.ListenUDP("udp", &net.UDPAddr{IP: ip.AsSlice()})
 		if err == nil {
-			conn.Close()
+			_ = conn.Close()
 		}
 		return err == nil
 	}

@@ -52,7 +52,7 @@ func Local(files fs.FS, upstream *url.URL, trust *tls.Config, hosts []string, lo
 			}
 			r.Out.Header.Del("Cookie")
 			if c, err := r.In.Cookie(localCookie); err == nil {
-				r.Out.AddCookie(&http.Cookie{Name: cookieName, Value: c.Value})
+				r.Out.AddCookie(&http.Cookie{Name: cookieName, Value: c.Value}) //nolint:gosec // a request has no attributes of cookies
 			}
 		},
 		ErrorHandler: func(w http.ResponseWriter, _ *http.Request, _ error) {

@@ -57,7 +57,7 @@ func TestLocalPortalProxiesOnlyItsOwnRequests(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		resp.Body.Close()
+		_ = resp.Body.Close()
 		return resp
 	}
 	resp := do("POST", "/portal/v1/session", "Origin", local.URL, "Content-Type", "application/json")

@@ -61,7 +61,7 @@ func (p *Portal) logs(_ http.ResponseWriter, r *http.Request, n model.Network) (
 // them, and a position that is a number. A telemetry.Position needs more than a number. A page that
 // falls behind gets the newest lines here, while telemetry.Read returns the oldest unread ones.
 func tail(name string, after int64) (logLines, error) {
-	f, err := os.Open(name)
+	f, err := os.Open(name) //nolint:gosec // a file in the server's own directories
 	if err != nil {
 		return logLines{}, err
 	}

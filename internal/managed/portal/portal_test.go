@@ -53,7 +53,7 @@ func newService(t *testing.T, node http.HandlerFunc) *service {
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() { store.Close() })
+	t.Cleanup(func() { _ = store.Close() })
 	s := &service{T: t, store: store}
 	auth, err := azure.NewAuth(azure.AuthConfig{Token: token, Now: time.Now})
 	if err != nil {
@@ -88,7 +88,7 @@ func newService(t *testing.T, node http.HandlerFunc) *service {
 	if s.config.Decisions, err = decisions.Open(t.Context(), filepath.Join(files, "d"), s.config.Logger); err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() { s.config.Decisions.Close() })
+	t.Cleanup(func() { _ = s.config.Decisions.Close() })
 	if s.portal, err = portal.New(s.config); err != nil {
 		t.Fatal(err)
 	}
@@ -127,7 +127,7 @@ func (s *service) ask(method, path, body string, headers ...string) (*http.Respo
 		s.Fatal(err)
 	}
 	for i := 0; i < len(headers); i += 2 {
-		r.Header.Set(headers[i], headers[i+1])
+		r.Header.Set(headers[i], headers[i+1]) //nolint:gosec // a wrong index fails the test
 	}
 	resp, err := s.client.Do(r)
 	if err != nil {
@@ -325,7 +325,7 @@ func TestNodeProxyPassesNoSessionData(t *testing.T) {
 		}
 		body, _ := io.ReadAll(r.Body)
 		w.Header().Set("X-Ms-Ccf-Transaction-Id", "2.17")
-		_, _ = io.WriteString(w, r.Method+" "+r.URL.String()+" "+string(body)+r.Header.Get("Cookie")+r.Header.Get("Authorization"))
+		_, _ = io.WriteString(w, r.Method+" "+r.URL.String()+" "+string(body)+r.Header.Get("Cookie")+r.Header.Get("Authorization")) //nolint:gosec // the test's own server
 	})
 	cookie := s.signIn()
 	const to = "/portal/v1/networks/net-1/node/"

@@ -104,7 +104,7 @@ func (p *Portal) file(w http.ResponseWriter, r *http.Request, name string) {
 	w.Header().Set("Vary", "Accept-Encoding")
 	if strings.Contains(r.Header.Get("Accept-Encoding"), "gzip") {
 		w.Header().Set("Content-Encoding", "gzip")
-		_, _ = w.Write(b)
+		_, _ = w.Write(b) //nolint:gosec // a file of the portal
 		return
 	}
 	plain, err := gzip.NewReader(bytes.NewReader(b))

@@ -74,7 +74,7 @@ func (p *Portal) openTunnel(_ http.ResponseWriter, r *http.Request, n model.Netw
 	}
 	id, ok := p.tunnels.add(&tunnel{user: sessionIn(r.Context()).who.Name, conn: conn})
 	if !ok {
-		conn.Close()
+		_ = conn.Close()
 		return nil, &problem{http.StatusTooManyRequests, "TooManyTunnels", "Too many calls are under way. Try again in a minute."}
 	}
 	return &newTunnel{id}, nil
@@ -203,7 +203,7 @@ func (ts *tunnels) close(id string) {
 func (ts *tunnels) remove(id string) {
 	if t := ts.open[id]; t != nil {
 		t.end.Stop()
-		t.conn.Close()
+		_ = t.conn.Close()
 		delete(ts.open, id)
 	}
 }

@@ -57,7 +57,7 @@ func TestBrowserSignsTheSame(t *testing.T) {
 		t.Fatal(err)
 	}
 	if *update {
-		if err := os.WriteFile(file, text, 0o644); err != nil {
+		if err := os.WriteFile(file, text, 0o644); err != nil { //nolint:gosec // the test's own file
 			t.Fatal(err)
 		}
 	}

@@ -345,7 +345,7 @@ func (p *Portal) resource(w http.ResponseWriter, r *http.Request) {
 		fail(w, errNoSuchPage)
 		return
 	}
-	http.Redirect(w, r, "/portal/networks/"+name, http.StatusFound)
+	http.Redirect(w, r, "/portal/networks/"+name, http.StatusFound) //nolint:gosec // the prefix keeps it on this server
 }
 
 // arm hands a request to the ARM API in the name of the session's user.

@@ -111,7 +111,7 @@ func TestGenesisGivesTheOperatorAShareOnlyIfNoMemberHasOne(t *testing.T) {
 func TestSampleIsRefusedOnNativeNodes(t *testing.T) {
 	for application, refused := range map[string]bool{`"native"`: true, `"javascript"`: false, `""`: false} {
 		srv := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
-			io.WriteString(w, `{"application":`+application+`}`)
+			_, _ = io.WriteString(w, `{"application":`+application+`}`)
 		}))
 		defer srv.Close()
 		c, err := client.Dial(srv.URL, client.WithServiceCertificate(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: srv.Certificate().Raw})))

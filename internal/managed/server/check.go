@@ -144,7 +144,7 @@ func (s *Server) checkDisk(context.Context) Finding {
 	if err := syscall.Statfs(existing(s.Data), &st); err != nil {
 		return failed("", "%v", err)
 	}
-	free := int64(st.Bavail) * int64(st.Bsize)
+	free := int64(st.Bavail) * int64(st.Bsize) //nolint:gosec // no disk has 8 EiB
 	if free < roomMin {
 		return failed("free some space, or move the data directory: nodes reject writes when the disk is full", "only %d MiB are free; want %d", free>>20, int64(roomMin)>>20)
 	}
@@ -154,7 +154,7 @@ func (s *Server) checkDisk(context.Context) Finding {
 func (s *Server) checkListen(ctx context.Context) Finding {
 	l, err := (&net.ListenConfig{}).Listen(ctx, "tcp", s.Config.Listen)
 	if err == nil {
-		l.Close() //nolint:errcheck // it was only tried
+		_ = l.Close() // it was only tried
 		return ok("%s is free", s.Config.Listen)
 	}
 	if s.responds(ctx) {
@@ -209,7 +209,7 @@ func (s *Server) checkPorts(ctx context.Context) Finding {
 	for port := from; port < from+tries; port++ {
 		l, err := (&net.ListenConfig{}).Listen(ctx, "tcp", net.JoinHostPort(bind, strconv.Itoa(port)))
 		if err == nil {
-			l.Close() //nolint:errcheck // it was only tried
+			_ = l.Close() // it was only tried
 			free++
 		}
 	}

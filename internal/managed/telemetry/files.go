@@ -44,7 +44,7 @@ type piece struct {
 // readPiece reads up to readMax bytes of a file, beginning at from. It returns nil if the file does
 // not exist or is shorter than from.
 func readPiece(name string, from int64) (*piece, error) {
-	f, err := os.Open(name)
+	f, err := os.Open(name) //nolint:gosec // a file in the server's own directories
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
 	}
@@ -79,8 +79,8 @@ func (p *piece) position(offset int64) Position {
 		return p.before // no bytes precede it that could identify the file
 	}
 	h := fnv.New64a()
-	h.Write(p.head[:min(offset, markBytes)])
-	h.Write(p.text[max(offset-markBytes, 0)-p.base : offset-p.base])
+	_, _ = h.Write(p.head[:min(offset, markBytes)])
+	_, _ = h.Write(p.text[max(offset-markBytes, 0)-p.base : offset-p.base])
 	return Position{Inode: p.inode, Offset: offset, Mark: max(h.Sum64(), 1)}
 }
 

@@ -41,7 +41,7 @@ func putAside(t *testing.T, name string, rename bool) {
 // is read once, and those of a node in their order.
 func TestEachLineIsReadOnce(t *testing.T) {
 	for seed := range uint64(15) {
-		r := rand.New(rand.NewPCG(seed, 14))
+		r := rand.New(rand.NewPCG(seed, 14)) //nolint:gosec // a seeded test
 		dir := t.TempDir()
 		files := map[int]string{0: filepath.Join(dir, "0.log"), 1: filepath.Join(dir, "1.log")}
 		written, read, asides := map[int]int{}, map[int]int{}, map[int]int{}

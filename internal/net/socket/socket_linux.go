@@ -49,7 +49,7 @@ type transfer struct {
 // call makes one system call for the bytes that are left. It returns false if the socket is not ready.
 func (t *transfer) call(trap, fd, flags uintptr) bool {
 	for {
-		n, _, errno := syscall.RawSyscall6(trap, fd, uintptr(unsafe.Pointer(&t.b[t.n])), uintptr(min(len(t.b)-t.n, callMax)), flags, 0, 0)
+		n, _, errno := syscall.RawSyscall6(trap, fd, uintptr(unsafe.Pointer(&t.b[t.n])), uintptr(min(len(t.b)-t.n, callMax)), flags, 0, 0) //nolint:gosec // the kernel's interface
 		switch errno {
 		case syscall.EINTR:
 			continue

@@ -192,9 +192,9 @@ func TestMemberCOSEService(t *testing.T) {
 // message is a COSE_Sign1 of an algorithm that SignGov does not make, with a
 // signature of zeros.
 func message(alg int, kid string) []byte {
-	protected := append([]byte{0xa3, 0x01, 0x38, byte(-1 - alg), 0x04, 0x58, byte(len(kid))}, kid...)
+	protected := append([]byte{0xa3, 0x01, 0x38, byte(-1 - alg), 0x04, 0x58, byte(len(kid))}, kid...) //nolint:gosec // a test's numbers are small
 	protected = append(protected, "\x76ccf.gov.msg.created_at\x01"...)
-	b := append([]byte{0xd2, 0x84, 0x58, byte(len(protected))}, protected...)
+	b := append([]byte{0xd2, 0x84, 0x58, byte(len(protected))}, protected...) //nolint:gosec // a test's numbers are small
 	b = append(b, 0xa0, 0x41, 'x', 0x58, 96)
 	return append(b, make([]byte, 96)...)
 }

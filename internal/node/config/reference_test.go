@@ -177,7 +177,7 @@ func parseSource(t *testing.T) *generator {
 		})
 	}
 	conf := types.Config{Importer: noImports{}, Error: func(error) {}}
-	conf.Check("config", set, files, g.info) //nolint:errcheck // imports are missing on purpose
+	_, _ = conf.Check("config", set, files, g.info) // imports are missing on purpose
 	for _, v := range []any{*Default(), DefaultInterface(), defaultEndorsementsServer(), defaultCollateralServer()} {
 		g.addDefaults(reflect.ValueOf(v))
 	}

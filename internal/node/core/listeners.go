@@ -58,7 +58,7 @@ func (l *Listeners) Bind(appBodyMax, clientMemory int64, pauses *shortage.Pauses
 			SoftCap: int(itf.SessionsSoft), HardCap: int(itf.SessionsHard), Sessions: sessions,
 			Unsecured: itf.Authority == config.AuthorityUnsecured,
 			HTTP2: httpd.HTTP2{
-				MaxStreams: uint32(itf.HTTP.StreamsMax), InitialWindow: int32(itf.HTTP.InitialWindowSize), MaxFrame: uint32(itf.HTTP.FrameSizeMax),
+				MaxStreams: uint32(itf.HTTP.StreamsMax), InitialWindow: int32(itf.HTTP.InitialWindowSize), MaxFrame: uint32(itf.HTTP.FrameSizeMax), //nolint:gosec // the configuration bounds all three
 			},
 			IdleTimeout:    l.cfg.IdleConnectionTimeout,
 			GetCertificate: func() *tls.Certificate { return certificate(itf.Authority) },

@@ -284,8 +284,8 @@ func TestBackfillResumesAnInterruptedFetch(t *testing.T) {
 			if damaged {
 				part = make([]byte, 1000)
 			}
-			_, _ = w.Write(part)
-			return true // the connection ends here
+			_, _ = w.Write(part) //nolint:gosec // the test's own server
+			return true          // the connection ends here
 		})
 		b := newcomer(t, &said, files[3:4], p)
 		b.complete(t.Context(), begun)

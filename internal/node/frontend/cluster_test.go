@@ -196,7 +196,7 @@ func (n *fakeNode) install() {
 	}
 	n.known = s.committed
 	if !n.lazy {
-		n.store.Compact(synod.SeqNo(n.known))
+		n.store.Compact(synod.SeqNo(n.known)) //nolint:gosec // a test's numbers are small
 	}
 }
 

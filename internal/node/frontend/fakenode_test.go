@@ -99,7 +99,7 @@ func (n *fakeNode) Status(id synod.TxID) synod.TxStatus {
 	n.service.mu.Lock()
 	defer n.service.mu.Unlock()
 	var view synod.View
-	if id.SeqNo != 0 && int(id.SeqNo) <= len(n.ids) {
+	if id.SeqNo != 0 && int(id.SeqNo) <= len(n.ids) { //nolint:gosec // a test's numbers are small
 		view = n.ids[id.SeqNo-1].View
 	}
 	return synod.StatusOf(id, view, n.committed())
@@ -191,7 +191,7 @@ func (n *fakeNode) ReadIndex(ctx context.Context) (synod.SeqNo, error) {
 		return 0, errors.New("no majority is of this view")
 	}
 	n.install()
-	return synod.SeqNo(n.known), nil
+	return synod.SeqNo(n.known), nil //nolint:gosec // a test's numbers are small
 }
 
 // set changes how a node is connected.

@@ -183,11 +183,11 @@ func parseResponse(b []byte) (*forwardedResponse, error) {
 }
 
 func appendBytes[T []byte | string](b []byte, s T) []byte {
-	return append(binary.BigEndian.AppendUint32(b, uint32(len(s))), s...)
+	return append(binary.BigEndian.AppendUint32(b, uint32(len(s))), s...) //nolint:gosec // a request is far smaller than 4 GiB
 }
 
 func appendFields(b []byte, fields app.Header) []byte {
-	b = binary.BigEndian.AppendUint32(b, uint32(len(fields)))
+	b = binary.BigEndian.AppendUint32(b, uint32(len(fields))) //nolint:gosec // a request is far smaller than 4 GiB
 	for _, f := range fields {
 		b = appendBytes(appendBytes(b, f.Name), f.Value)
 	}

@@ -396,7 +396,7 @@ func (s *service) request(m *member, path string, h cose.GovHeader, payload stri
 	s.t.Helper()
 	if h.CreatedAt == 0 {
 		s.now = s.now.Add(time.Second)
-		h.CreatedAt = uint64(s.now.Unix())
+		h.CreatedAt = uint64(s.now.Unix()) //nolint:gosec // a test's numbers are small
 	}
 	b, err := cosetest.SignGov(m.Key, m.id, h, []byte(payload))
 	if err != nil {

@@ -394,7 +394,7 @@ func TestOneMemberCannotSilenceOthers(t *testing.T) {
 	s := newService(t, plain)
 	m := s.addMembers(2)
 	create := func(m *member, at time.Time) *response {
-		return s.send(s.request(m, "/members/proposals:create", cose.GovHeader{MsgType: "proposal", CreatedAt: uint64(at.Unix())}, parts(t, nil)))
+		return s.send(s.request(m, "/members/proposals:create", cose.GovHeader{MsgType: "proposal", CreatedAt: uint64(at.Unix())}, parts(t, nil))) //nolint:gosec // a test's numbers are small
 	}
 	now, far := time.Now(), time.Unix(9_999_999_999, 0)
 	for _, at := range []time.Time{far, now.Add(2 * time.Hour)} {

@@ -33,7 +33,7 @@ func TestProposalsForOtherReleases(t *testing.T) {
 		t.Errorf("%s, row %s", a.Body, row)
 	}
 
-	weak, err := rsa.GenerateKey(rand.Reader, 1024)
+	weak, err := rsa.GenerateKey(rand.Reader, 1024) //nolint:gosec // it must be refused
 	if err != nil {
 		t.Fatal(err)
 	}

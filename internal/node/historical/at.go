@@ -310,7 +310,7 @@ const (
 )
 
 func (t *timeline) size() int64 {
-	return t.live + t.before + t.written + placeBytes*int64(t.store.Tip().SeqNo-t.store.Compacted().SeqNo)
+	return t.live + t.before + t.written + placeBytes*int64(t.store.Tip().SeqNo-t.store.Compacted().SeqNo) //nolint:gosec // few entries wait for their commit
 }
 
 // account updates the recorded size of the timeline. If it is too large, the timeline drops

@@ -32,7 +32,7 @@ func BenchmarkScan(b *testing.B) {
 func BenchmarkFetch(b *testing.B) {
 	p := ccfPast(b)
 	for b.Loop() {
-		if n, err := p.fetchRun(1, p.last.SeqNo, func(*state) error { return nil }); err != nil || n != int(p.last.SeqNo) {
+		if n, err := p.fetchRun(1, p.last.SeqNo, func(*state) error { return nil }); err != nil || n != int(p.last.SeqNo) { //nolint:gosec // a test's numbers are small
 			b.Fatalf("got %+v, %v, want %d entries", n, err, p.last.SeqNo)
 		}
 	}

@@ -110,7 +110,7 @@ func ccfPast(t testing.TB) *past {
 	ctx, cancel := context.WithCancel(context.Background())
 	done := make(chan error, 1)
 	go func() { done <- p.Run(ctx) }()
-	t.Cleanup(func() { cancel(); <-done })
+	t.Cleanup(func() { cancel(); <-done }) //nolint:errcheck,gosec // the test only waits for the end
 	return p
 }
 
@@ -169,12 +169,12 @@ func TestStatesOfCCFsLedgerAreDecrypted(t *testing.T) {
 		if errors.Is(err, app.ErrNotYet) {
 			continue
 		}
-		if err != nil || len(all) != int(p.last.SeqNo) {
+		if err != nil || len(all) != int(p.last.SeqNo) { //nolint:gosec // a test's numbers are small
 			t.Fatalf("%d of %s: %v", len(all), p.last, err)
 		}
 		break
 	}
-	if u := p.Usage(); u.States != int(p.last.SeqNo) || u.Requests != 3 || u.Bytes > u.Limit {
+	if u := p.Usage(); u.States != int(p.last.SeqNo) || u.Requests != 3 || u.Bytes > u.Limit { //nolint:gosec // a test's numbers are small
 		t.Errorf("got %+v, want %d states of 3 requests, within the limit", u, p.last.SeqNo)
 	}
 }

@@ -50,7 +50,7 @@ func (h *History) StateRange(handle uint64, from, to synod.SeqNo, expiry time.Du
 	switch {
 	case to < from:
 		return nil, fmt.Errorf("Invalid range for historical query: end %d is before start %d", to, from) //nolint:staticcheck // CCF's text, shown to scripts
-	case to-from >= synod.SeqNo(h.seqnosMax()):
+	case to-from >= synod.SeqNo(h.seqnosMax()): //nolint:gosec // a size is not negative
 		return nil, ErrTooLarge
 	}
 	seqnos := make([]synod.SeqNo, 0, to-from+1)

@@ -24,11 +24,11 @@ func (l *Listener) admit(ctx context.Context, raw *net.TCPConn) *conn {
 	switch {
 	case !l.cfg.Unsecured && l.cfg.GetCertificate() == nil:
 		l.log.LogAttrs(ctx, slog.LevelDebug, "Refusing session: no TLS certificate yet", attrs...)
-		raw.Close()
+		_ = raw.Close()
 		return nil
 	case l.active >= int64(l.cfg.HardCap):
 		l.log.LogAttrs(ctx, slog.LevelInfo, "Refusing session: hard cap reached", attrs...)
-		raw.Close()
+		_ = raw.Close()
 		return nil
 	}
 	c := &conn{
@@ -37,7 +37,7 @@ func (l *Listener) admit(ctx context.Context, raw *net.TCPConn) *conn {
 		capped:  l.cfg.Sessions == 0 && l.active >= int64(l.cfg.SoftCap), account: l.cfg.Budget.Account(sessionFree),
 	}
 	c.session.Account = c.account
-	c.account.end = func() { raw.Close() }
+	c.account.end = func() { _ = raw.Close() }
 	if c.capped {
 		l.log.LogAttrs(ctx, slog.LevelInfo, "Refusing session with 503: soft cap reached", attrs...)
 	}

@@ -53,12 +53,12 @@ var benchServers = []struct {
 			},
 		}
 		ln := benchListen(b, cert)
-		go s.Serve(ln)
-		b.Cleanup(func() { ln.Close() })
+		go s.Serve(ln) //nolint:errcheck // Close ends it
+		b.Cleanup(func() { _ = ln.Close() })
 		return ln.Addr().String()
 	}},
 	{"nethttp", func(b *testing.B, cert *tls.Certificate) string {
-		s := &http.Server{
+		s := &http.Server{ //nolint:gosec // the test's own server
 			ErrorLog: log.New(io.Discard, "", 0), IdleTimeout: time.Minute,
 			Handler: http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 				w.Header().Set("content-type", "application/json")
@@ -67,15 +67,15 @@ var benchServers = []struct {
 			}),
 		}
 		ln := benchListen(b, cert)
-		go s.Serve(ln)
-		b.Cleanup(func() { s.Close() })
+		go s.Serve(ln) //nolint:errcheck // Close ends it
+		b.Cleanup(func() { _ = s.Close() })
 		return ln.Addr().String()
 	}},
 	// The floor: TLS and the kernel, no HTTP.
 	{"tls-only", func(b *testing.B, cert *tls.Certificate) string {
 		response := []byte("HTTP/1.1 200 OK\r\ncontent-type: application/json\r\nx-ms-ccf-transaction-id: 2.42\r\ncontent-length: 15\r\n\r\n" + string(benchResponse))
 		ln := benchListen(b, cert)
-		b.Cleanup(func() { ln.Close() })
+		b.Cleanup(func() { _ = ln.Close() })
 		go func() {
 			for {
 				c, err := ln.Accept()
@@ -125,7 +125,7 @@ func BenchmarkRequest(b *testing.B) {
 	for _, request := range []struct{ name, text string }{{"get", benchRequest}, {"post", benchPost}} {
 		for _, server := range benchServers {
 			b.Run(request.name+"/"+server.name, func(b *testing.B) {
-				c, err := tls.Dial("tcp", server.serve(b, cert), &tls.Config{InsecureSkipVerify: true, MinVersion: tls.VersionTLS13})
+				c, err := tls.Dial("tcp", server.serve(b, cert), &tls.Config{InsecureSkipVerify: true, MinVersion: tls.VersionTLS13}) //nolint:gosec // the test's own server
 				if err != nil {
 					b.Fatal(err)
 				}

@@ -51,7 +51,7 @@ func (b *budgeted) client() *http.Client {
 	if b.protocol == HTTP2Protocol {
 		return client2(b, b.l, nil)
 	}
-	transport := &http.Transport{TLSClientConfig: &tls.Config{InsecureSkipVerify: true}}
+	transport := &http.Transport{TLSClientConfig: &tls.Config{InsecureSkipVerify: true}} //nolint:gosec // the test's own server
 	b.Cleanup(transport.CloseIdleConnections)
 	return &http.Client{Transport: transport}
 }
@@ -69,7 +69,7 @@ func (b *budgeted) open(method, path string, body io.Reader, size int64) *http.R
 	if err != nil {
 		b.Fatal(err)
 	}
-	b.Cleanup(func() { resp.Body.Close() })
+	b.Cleanup(func() { _ = resp.Body.Close() })
 	return resp
 }
 
@@ -126,7 +126,7 @@ func TestSlowReadersLeaveMemoryForPriorityRequests(t *testing.T) {
 		b.empty()
 		gone := b.open("GET", "/app/x?"+strconv.Itoa(32*mb), http.NoBody, 0)
 		b.want(503, "GET", "/app/x?"+strconv.Itoa(mb), 0)
-		gone.Body.Close()
+		_ = gone.Body.Close()
 		b.empty()
 		b.want(200, "GET", "/app/x?"+strconv.Itoa(mb), 0)
 		b.want(200, "GET", "/app/stream?"+strconv.Itoa(mb), 0)
@@ -166,7 +166,7 @@ func TestSlowSendersLeaveMemoryForPriorityRequests(t *testing.T) {
 		go func() {
 			defer close(ended)
 			if resp, err := b.client().Do(req); err == nil {
-				resp.Body.Close()
+				_ = resp.Body.Close()
 				b.Error("half a request was answered")
 			}
 		}()
@@ -199,7 +199,7 @@ func TestWaitingStreamsCount(t *testing.T) {
 		}
 		go func() {
 			if resp, err := c.Do(req); err == nil {
-				resp.Body.Close()
+				_ = resp.Body.Close()
 			}
 		}()
 	}

@@ -95,7 +95,7 @@ func (c *conn) endIfIdle(deadline int64) {
 		return
 	}
 	if c.ending {
-		c.raw.SetDeadline(past)
+		_ = c.raw.SetDeadline(past)
 		return
 	}
 	c.ending = true
@@ -111,7 +111,7 @@ func (c *conn) write(b []byte, limited bool) error {
 			due = time.Now().Add(stepMax)
 		}
 		if !due.IsZero() {
-			c.raw.SetWriteDeadline(due)
+			_ = c.raw.SetWriteDeadline(due)
 		}
 		n, err := c.rw.Write(b[:min(len(b), writeStep)])
 		c.touch()
@@ -158,7 +158,7 @@ func (c *conn) closeWithin(linger time.Duration) {
 // end closes a session if the client has nothing left to read.
 func (c *conn) end() {
 	if c.tls != nil {
-		c.tls.Close()
+		_ = c.tls.Close()
 	}
 }
 

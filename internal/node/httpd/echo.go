@@ -71,7 +71,7 @@ func (a *allowance) allows(from netip.AddrPort, now time.Time) bool {
 // echo sends each datagram back to its source address, one at a time, until ctx ends or the
 // Listener is closed. It never sends more than it has received.
 func (l *Listener) echo(ctx context.Context) {
-	stopClosing := context.AfterFunc(ctx, func() { l.udp.Close() })
+	stopClosing := context.AfterFunc(ctx, func() { _ = l.udp.Close() })
 	defer stopClosing()
 	buf := make([]byte, datagramMax)
 	allowed := newAllowance()

@@ -136,7 +136,7 @@ func TestHTTP2RefusesAmbiguousHostsAndUnknownExpectations(t *testing.T) {
 			t.Fatal(err)
 		}
 		body, err := io.ReadAll(resp.Body)
-		resp.Body.Close()
+		_ = resp.Body.Close()
 		if err != nil || resp.StatusCode != test.status || test.status == 200 && string(body) != "1 "+test.host {
 			t.Errorf("%+v: got %d %s, %v, want %d", test, resp.StatusCode, body, err, test.status)
 		}

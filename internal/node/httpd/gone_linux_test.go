@@ -30,7 +30,7 @@ func TestHandlerSeesThatClientDisconnected(t *testing.T) {
 					t.Error("gone while it waits")
 				}
 			}
-			c.Close()
+			_ = c.Close()
 			<-left
 		})
 	}

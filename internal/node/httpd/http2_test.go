@@ -19,7 +19,7 @@ import (
 // client2 is an HTTP/2 client of a listener, over one connection.
 func client2(tb testing.TB, l *Listener, cert *tls.Certificate) *http.Client {
 	tb.Helper()
-	cfg := &tls.Config{InsecureSkipVerify: true, NextProtos: []string{"h2"}}
+	cfg := &tls.Config{InsecureSkipVerify: true, NextProtos: []string{"h2"}} //nolint:gosec // the test's own server
 	if cert != nil {
 		cfg.Certificates = []tls.Certificate{*cert}
 	}
@@ -35,7 +35,7 @@ func do(tb testing.TB, c *http.Client, l *Listener, method, path, body string, h
 		tb.Fatal(err)
 	}
 	for i := 0; i < len(header); i += 2 {
-		req.Header.Add(header[i], header[i+1])
+		req.Header.Add(header[i], header[i+1]) //nolint:gosec // a wrong index fails the test
 	}
 	resp, err := c.Do(req)
 	if err != nil {
@@ -172,7 +172,7 @@ func TestHTTP2BadPreface(t *testing.T) {
 	// Leaving early is no error.
 	c := dial(t, l, nil)
 	c.send("PRI")
-	c.Close()
+	_ = c.Close()
 	testkit.Eventually(t, waitMax, "the end of sessions", func() bool { return l.Metrics().Active == 0 })
 	if got := l.Metrics().Errors.Parsing; got != 5 {
 		t.Errorf("%d errors", got)

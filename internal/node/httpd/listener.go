@@ -141,7 +141,7 @@ func (l *Listener) Serve(ctx context.Context, h Handler) error {
 	}
 	requests, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	defer cancel()
-	stopClosing := context.AfterFunc(ctx, func() { l.tcp.Close() })
+	stopClosing := context.AfterFunc(ctx, func() { _ = l.tcp.Close() })
 	defer stopClosing()
 	sweepCtx, stopSweeping := context.WithCancel(context.WithoutCancel(ctx))
 	var wg sync.WaitGroup
@@ -304,6 +304,6 @@ func (l *Listener) abort() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for c := range l.sessions {
-		c.raw.Close()
+		_ = c.raw.Close()
 	}
 }

@@ -79,7 +79,7 @@ func parseBytes(data []byte, step int, cfg Interface) outcome {
 func TestParserReadsRequestsHoweverTheyAreSplit(t *testing.T) {
 	head := func(h ...string) (header app.Header) {
 		for i := 0; i < len(h); i += 2 {
-			header = append(header, app.Field{Name: h[i], Value: h[i+1]})
+			header = append(header, app.Field{Name: h[i], Value: h[i+1]}) //nolint:gosec // a wrong index fails the test
 		}
 		return header
 	}

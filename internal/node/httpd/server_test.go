@@ -104,15 +104,15 @@ func dial(tb testing.TB, l *Listener, cfg *tls.Config) *peer {
 	if err != nil {
 		tb.Fatal(err)
 	}
-	tb.Cleanup(func() { raw.Close() })
-	raw.SetDeadline(time.Now().Add(waitMax))
+	tb.Cleanup(func() { _ = raw.Close() })
+	_ = raw.SetDeadline(time.Now().Add(waitMax))
 	if l.tls == nil {
 		return &peer{raw, tb}
 	}
 	if cfg == nil {
 		cfg = &tls.Config{}
 	}
-	cfg.InsecureSkipVerify = true
+	cfg.InsecureSkipVerify = true //nolint:gosec // the test's own server
 	c := tls.Client(raw, cfg)
 	if err := c.Handshake(); err != nil {
 		tb.Fatalf("handshake: %v", err)
@@ -137,7 +137,7 @@ func (p *peer) response() (head, body string) {
 	var n int
 	for line := range strings.Lines(string(b)) {
 		if v, ok := strings.CutPrefix(line, "content-length: "); ok {
-			fmt.Sscan(v, &n)
+			_, _ = fmt.Sscan(v, &n)
 		}
 	}
 	return string(b), string(p.read(n))
@@ -260,7 +260,7 @@ func TestIllegalRequestIsRefusedAtOnceAndCounted(t *testing.T) {
 			t.Errorf("%q: counted %d times", content, got)
 		}
 		c.closed()
-		c.Close()
+		_ = c.Close()
 	}
 }
 
@@ -365,7 +365,7 @@ func TestTLSNegotiatesOnlyAllowedParameters(t *testing.T) {
 	} {
 		d := tls.Dialer{Config: cfg}
 		if c, err := d.DialContext(t.Context(), "tcp", h1.Addr().String()); err == nil {
-			c.Close()
+			_ = c.Close()
 			t.Errorf("handshake with %+v succeeded", cfg)
 		}
 	}
@@ -379,7 +379,7 @@ func TestHandshakeUsesTheCurrentCertificate(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer raw.Close()
-	raw.SetDeadline(time.Now().Add(waitMax))
+	_ = raw.SetDeadline(time.Now().Add(waitMax))
 	if n, err := raw.Read(make([]byte, 1)); n != 0 || err == nil {
 		t.Fatalf("without a certificate: %d bytes, %v", n, err)
 	}
@@ -413,7 +413,7 @@ func TestSessionsAboveTheCapsAreRefused(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer raw.Close()
-	raw.SetDeadline(time.Now().Add(waitMax))
+	_ = raw.SetDeadline(time.Now().Add(waitMax))
 	if n, err := raw.Read(make([]byte, 1)); n != 0 || err == nil {
 		t.Errorf("over the hard cap: %d bytes, %v", n, err)
 	}
@@ -431,7 +431,7 @@ func TestSessionsAboveTheCapsAreRefused(t *testing.T) {
 	}
 	for _, c := range served {
 		c.wantGet("/", "GET / 1 cert=0 ")
-		c.Close()
+		_ = c.Close()
 	}
 	testkit.Eventually(t, waitMax, "the end of sessions", func() bool { return l.Metrics().Active == 0 })
 	if m := l.Metrics(); m.Peak != 4 {
@@ -455,7 +455,7 @@ func TestIdleTimeoutClosesOnlyIdleSessions(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer silent.Close()
-	silent.SetDeadline(time.Now().Add(waitMax))
+	_ = silent.SetDeadline(time.Now().Add(waitMax))
 	idle.wantGet("/", "GET / 0 cert=0 ")
 	slow.send("GET /slow HTTP/1.1\r\n\r\n")
 	partial.send("GET /")
@@ -500,12 +500,12 @@ func TestDrainFinishesRequestsInFlight(t *testing.T) {
 		t.Errorf("got %q %q", head, body)
 	}
 	slow.closed()
-	slow.Close()
+	_ = slow.Close()
 	if err := <-stopped; err != nil {
 		t.Error(err)
 	}
 	if c, err := net.Dial("tcp", l.Addr().String()); err == nil {
-		c.Close()
+		_ = c.Close()
 		t.Error("still listening")
 	}
 }
@@ -539,7 +539,7 @@ func TestDrainRespondsToWaitingRequests(t *testing.T) {
 			t.Errorf("got %q", body)
 		}
 		c.closed()
-		c.Close()
+		_ = c.Close()
 		if err := <-stopped; err != nil {
 			t.Error(err)
 		}
@@ -595,7 +595,7 @@ func TestListenRefusesInvalidInterfaces(t *testing.T) {
 		{BindAddress: "nowhere", Unsecured: true},
 	} {
 		if l, err := Listen(cfg); err == nil {
-			l.Close()
+			_ = l.Close()
 			t.Errorf("%+v: no error", cfg)
 		}
 	}
@@ -605,7 +605,7 @@ func TestListenRefusesInvalidInterfaces(t *testing.T) {
 func TestNetHTTPClient(t *testing.T) {
 	l := start(t, Interface{}, echo)
 	client := &http.Client{Transport: &http.Transport{
-		TLSClientConfig: &tls.Config{InsecureSkipVerify: true}, DisableKeepAlives: false,
+		TLSClientConfig: &tls.Config{InsecureSkipVerify: true}, DisableKeepAlives: false, //nolint:gosec // the test's own server
 	}}
 	defer client.CloseIdleConnections()
 	for i := range 3 {
@@ -620,7 +620,7 @@ func TestNetHTTPClient(t *testing.T) {
 		}
 		body := make([]byte, 100)
 		n, _ := resp.Body.Read(body)
-		resp.Body.Close()
+		_ = resp.Body.Close()
 		if want := fmt.Sprintf("POST /a?b %d cert=0 hello", i); string(body[:n]) != want {
 			t.Errorf("got %q, want %q", body[:n], want)
 		}

@@ -49,7 +49,7 @@ func TestStreamSendsEachPartAtOnce(t *testing.T) {
 			l := start(t, Interface{AppProtocol: protocol}, counting(next))
 			c := client2(t, l, nil)
 			if protocol == HTTP1Protocol {
-				transport := &http.Transport{TLSClientConfig: &tls.Config{InsecureSkipVerify: true}}
+				transport := &http.Transport{TLSClientConfig: &tls.Config{InsecureSkipVerify: true}} //nolint:gosec // the test's own server
 				t.Cleanup(transport.CloseIdleConnections)
 				c = &http.Client{Transport: transport}
 			}
@@ -62,7 +62,7 @@ func TestStreamSendsEachPartAtOnce(t *testing.T) {
 				if err != nil {
 					t.Fatal(err)
 				}
-				t.Cleanup(func() { resp.Body.Close() })
+				t.Cleanup(func() { _ = resp.Body.Close() })
 				return resp
 			}
 			resp := get("GET", "/")
@@ -217,7 +217,7 @@ func TestStreamEndsWhenTheClientLeaves(t *testing.T) {
 	c := dial(t, l, nil)
 	c.send("GET / HTTP/1.1\r\n\r\n")
 	c.read(100)
-	c.Close()
+	_ = c.Close()
 	if err := <-ended; err == nil {
 		t.Error("no error")
 	}

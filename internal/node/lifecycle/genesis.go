@@ -175,10 +175,10 @@ func (g *Genesis) createSettings(tx *kv.Tx, cert string) error {
 		}},
 		{tables.ServiceConfiguration, tables.ServiceConfig{
 			Consensus:                             "CFT",
-			MaximumNodeCertificateValidityDays:    new(uint64(sc.MaximumNodeValidityDays)),
-			MaximumServiceCertificateValidityDays: new(uint64(sc.MaximumServiceValidityDays)),
-			RecentCOSEProposalsWindowSize:         new(uint64(sc.RecentProposalsWindow)),
-			RecoveryThreshold:                     uint64(g.threshold), //nolint:gosec // the configuration refuses negative values
+			MaximumNodeCertificateValidityDays:    new(uint64(sc.MaximumNodeValidityDays)),    //nolint:gosec // the configuration demands at least 1
+			MaximumServiceCertificateValidityDays: new(uint64(sc.MaximumServiceValidityDays)), //nolint:gosec // the configuration demands at least 1
+			RecentCOSEProposalsWindowSize:         new(uint64(sc.RecentProposalsWindow)),      //nolint:gosec // the configuration demands at least 1
+			RecoveryThreshold:                     uint64(g.threshold),                        //nolint:gosec // the configuration refuses negative values
 		}},
 		{tables.Constitution, g.constitution},
 	} {

@@ -51,7 +51,7 @@ func Build(dir string) (*Result, error) {
 	if err != nil {
 		return nil, fmt.Errorf("find application: %w", err)
 	}
-	metadata, err := os.ReadFile(filepath.Join(dir, "app.json"))
+	metadata, err := os.ReadFile(filepath.Join(dir, "app.json")) //nolint:gosec // a file that the user has named
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, &Error{Faults: []Fault{{
 			File: "app.json", Text: "file not found in " + dir,
@@ -423,7 +423,7 @@ func (b *builder) pack() ([]Module, error) {
 		if err != nil || !d.Type().IsRegular() {
 			return err
 		}
-		source, err := os.ReadFile(file)
+		source, err := os.ReadFile(file) //nolint:gosec // a file that the user has named
 		if err != nil {
 			return err
 		}

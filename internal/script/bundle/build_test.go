@@ -18,10 +18,10 @@ func unpack(t *testing.T, text string) string {
 	dir := t.TempDir()
 	for _, f := range txtar.Parse([]byte(text)).Files {
 		name := filepath.Join(dir, filepath.FromSlash(f.Name))
-		if err := os.MkdirAll(filepath.Dir(name), 0o755); err != nil {
+		if err := os.MkdirAll(filepath.Dir(name), 0o755); err != nil { //nolint:gosec // the test's own directory
 			t.Fatal(err)
 		}
-		if err := os.WriteFile(name, f.Data, 0o644); err != nil {
+		if err := os.WriteFile(name, f.Data, 0o644); err != nil { //nolint:gosec // the test's own file
 			t.Fatal(err)
 		}
 	}
@@ -212,7 +212,7 @@ func TestBuildErrorsNameTheirPlace(t *testing.T) {
 
 func TestBinaryFileIsRefused(t *testing.T) {
 	dir := unpack(t, "-- app.json --\n"+manifest("a.js", "f")+"\n-- src/a.js --\nexport const f = 1;\n")
-	if err := os.WriteFile(filepath.Join(dir, "src", "x.bin"), []byte{0xff, 0x01}, 0o644); err != nil {
+	if err := os.WriteFile(filepath.Join(dir, "src", "x.bin"), []byte{0xff, 0x01}, 0o644); err != nil { //nolint:gosec // the test's own file
 		t.Fatal(err)
 	}
 	if _, err := Build(dir); err == nil || !strings.Contains(err.Error(), "src/x.bin:1:1: 0xFF is not UTF-8") {
@@ -276,7 +276,7 @@ func TestSourceEncodingDoesNotChangeTheBundle(t *testing.T) {
 			files := map[string]string{"app.json": manifest("a.js", "f"), "src/" + name: source(note), "src/g.js": "export const g = (x) => x;\n"}
 			for file, text := range files {
 				file = filepath.Join(dir, file)
-				if err := errors.Join(os.MkdirAll(filepath.Dir(file), 0o755), os.WriteFile(file, []byte(save(text)), 0o644)); err != nil {
+				if err := errors.Join(os.MkdirAll(filepath.Dir(file), 0o755), os.WriteFile(file, []byte(save(text)), 0o644)); err != nil { //nolint:gosec // the test's own directory
 					t.Fatal(err)
 				}
 			}

@@ -69,7 +69,7 @@ func TestShippedConstitutionsMatchTheirReports(t *testing.T) {
 			}
 			golden := filepath.Join("testdata", name+".txt")
 			if *update {
-				if err := os.WriteFile(golden, got.Bytes(), 0o644); err != nil {
+				if err := os.WriteFile(golden, got.Bytes(), 0o644); err != nil { //nolint:gosec // the test's own file
 					t.Fatal(err)
 				}
 			}

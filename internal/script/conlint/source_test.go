@@ -116,7 +116,7 @@ func TestMutatedTextDoesNotBreakTheParser(t *testing.T) {
 	t.Parallel()
 	seeds := []string{small, "`${a ? `${b}` : c}`", "switch (a) { case (1): b }", "class A { #x = () => 1; static { if (1) 2 } get y() {} }", "if (a) (b) ? c : d; else e"}
 	bits := []string{"(", ")", "{", "}", "`", "${", "/", "*/", "/*", "\n", "if (", "=>", "export ", "import ", "?", ":", "'", "\\", "class ", "\u2028", "async ", "for (", ";", "case ", "#x", "..."}
-	random := rand.New(rand.NewPCG(1, 2))
+	random := rand.New(rand.NewPCG(1, 2)) //nolint:gosec // a seeded test
 	for range 1000 {
 		text := seeds[random.IntN(len(seeds))]
 		for range 1 + random.IntN(4) {

@@ -57,7 +57,7 @@ func (r *Report) writeActions(w io.Writer) {
 		}
 		fmt.Fprintf(t, "%s\t%s\t%s\t%s\n", a.label(), needed, orDash(alone), decides)
 	}
-	t.Flush()
+	_ = t.Flush()
 	fmt.Fprintf(w, "\nproposers tried: %s\n\n", strings.Join(r.Kinds, "; "))
 }
 

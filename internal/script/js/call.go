@@ -111,7 +111,7 @@ func (v *vm) limited(c *call, used int64, f func() error) error {
 		return &Exception{Reason: ReasonOutOfMemory}
 	}
 	return v.timed(c, func() error {
-		v.g.SetMemoryLimit(int32(min(c.limits.HeapBytes+heapReserve, heapMax)))
+		v.g.SetMemoryLimit(int32(min(c.limits.HeapBytes+heapReserve, heapMax))) //nolint:gosec // at most heapMax
 		v.g.SetMaxStackSize(int32(max(1, min(c.limits.StackBytes*stackNumerator/stackDenominator, stackMax))))
 		return f()
 	})

@@ -161,7 +161,7 @@ func (e *Engine) arity(name, source, function string) (int, error) {
 				v.unlimit()
 				return fmt.Errorf("Failed to execute %s: %s", name, v.takeException().Reason)
 			}
-			ns := v.g.ModuleNamespace(v.ctx, int32(module))
+			ns := v.g.ModuleNamespace(v.ctx, int32(module)) //nolint:gosec // a value has its pointer in the lower 32 bits
 			f, err := v.export(ns, function, name)
 			if err != nil {
 				return err

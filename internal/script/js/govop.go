@@ -350,7 +350,7 @@ func (e *Engine) refresh(c *call, in SpaceTables) error {
 // parses compiles a module without what it imports.
 func (v *vm) parses(name, source string) error {
 	src, file := v.alloc(source), v.alloc(name)
-	m := v.g.Eval(v.ctx, src, int32(len(source)), file, evalModule|evalCompileOnly)
+	m := v.g.Eval(v.ctx, src, int32(len(source)), file, evalModule|evalCompileOnly) //nolint:gosec // the engine's memory is smaller than 2 GiB
 	v.g.Free(src)
 	v.g.Free(file)
 	if isException(m) {

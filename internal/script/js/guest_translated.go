@@ -28,8 +28,8 @@ func (t *translated) Memory() []byte { return *t.m.Slice() }
 func (t *translated) Writable(at int32, n int) []byte { return writable(t.m, at, n) }
 
 func writable(m *engine.Module, at int32, n int) []byte {
-	m.Mark(uint32(at), uint32(n))
-	return (*m.Slice())[uint32(at):][:n]
+	m.Mark(uint32(at), uint32(n))        //nolint:gosec // the same bits, as the engine reads them
+	return (*m.Slice())[uint32(at):][:n] //nolint:gosec // the same bits, as the engine reads them
 }
 
 func (t *translated) Written(size int, visit func(from, to int)) {
@@ -213,7 +213,7 @@ func (x *translatedImports) Xhost_promise_rejection(promise, reason, handled int
 }
 
 func (x *translatedImports) Xclock_time_get(_ int32, _ int64, out int32) int32 {
-	putUint64(writable(x.m, out, 8), 0, uint64(x.h.hostClock()))
+	putUint64(writable(x.m, out, 8), 0, uint64(x.h.hostClock())) //nolint:gosec // the same bits, as the engine reads them
 	return 0
 }
 func (x *translatedImports) Xfd_close(int32) int32                       { return wasiBadFile }

@@ -170,8 +170,8 @@ func (v *vm) stateAt(c *call, seqno value) (*app.State, bool) {
 	if !ok {
 		return nil, false
 	}
-	s := c.states[synod.SeqNo(n)]
-	if s == nil { // of an earlier call, in an interpreter that is reused
+	s := c.states[synod.SeqNo(n)] //nolint:gosec // a negative number finds no state
+	if s == nil {                 // of an earlier call, in an interpreter that is reused
 		v.throw(internalError, "Internal: Unable to access MapHandle")
 		return nil, false
 	}

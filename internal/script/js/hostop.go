@@ -13,7 +13,7 @@ func (a args) at(i int) value {
 	if i >= a.argc {
 		return valUndef
 	}
-	return value(getUint64(a.v.g.Memory(), a.argv+int32(8*i)))
+	return value(getUint64(a.v.g.Memory(), a.argv+int32(8*i))) //nolint:gosec // the same bits, as the engine reads them
 }
 
 // hostOp is a function of `ccf` or of the prelude that Go implements. It

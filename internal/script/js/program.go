@@ -25,7 +25,7 @@ func (d *dependency) same(source []byte, ok bool) bool {
 	if ok != (d.source != nil) || len(source) != len(d.source) {
 		return false
 	}
-	return unsafe.SliceData(source) == unsafe.SliceData(d.source) || bytes.Equal(source, d.source)
+	return unsafe.SliceData(source) == unsafe.SliceData(d.source) || bytes.Equal(source, d.source) //nolint:gosec // only compares addresses
 }
 
 // sources finds modules by their names with a leading slash.
@@ -108,7 +108,7 @@ func (v *vm) hostModuleLoad(name, outLen int32) int32 {
 		return 0
 	}
 	p := v.alloc(bytesAsString(source))
-	v.setWord(outLen, uint32(len(source)))
+	v.setWord(outLen, uint32(len(source))) //nolint:gosec // the engine's memory is smaller than 2 GiB
 	return p
 }
 
@@ -127,7 +127,7 @@ func (l *loader) lookup(name string) ([]byte, bool) {
 }
 
 func cString(mem []byte, at int32) string {
-	b := mem[uint32(at):]
+	b := mem[uint32(at):] //nolint:gosec // the same bits, as the engine reads them
 	if n := bytes.IndexByte(b, 0); n >= 0 {
 		return string(b[:n])
 	}
@@ -249,7 +249,7 @@ func (v *vm) compile(name string) (value, error) {
 
 func (v *vm) compileSource(name, source string) (value, error) {
 	src, file := v.alloc(source), v.alloc(name)
-	module := v.g.Eval(v.ctx, src, int32(len(source)), file, evalModule|evalCompileOnly)
+	module := v.g.Eval(v.ctx, src, int32(len(source)), file, evalModule|evalCompileOnly) //nolint:gosec // the engine's memory is smaller than 2 GiB
 	v.g.Free(src)
 	v.g.Free(file)
 	if isException(module) {
@@ -294,7 +294,7 @@ func (v *vm) evaluate(module value, name string) (value, error) {
 	if !v.call.wrote && v.call.unit == nil {
 		v.forgetRejections()
 	}
-	ns := v.g.ModuleNamespace(v.ctx, int32(module))
+	ns := v.g.ModuleNamespace(v.ctx, int32(module)) //nolint:gosec // a value has its pointer in the lower 32 bits
 	if isException(ns) {
 		return 0, asLoadError(v.takeException(), "Failed to execute %s", name)
 	}

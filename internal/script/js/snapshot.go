@@ -32,7 +32,7 @@ func (v *vm) capture() (*snapshot, error) {
 			v.g.Free(p)
 		}
 		s.used = v.heapUsed()
-		v.g.SetGCThreshold(v.rt, int32(s.used+gcSlack))
+		v.g.SetGCThreshold(v.rt, int32(s.used+gcSlack)) //nolint:gosec // the engine's memory is smaller than 2 GiB
 		// What lies below the stack pointer means nothing; zeros compare
 		// equal in every instance.
 		sp := v.g.StackPointer()

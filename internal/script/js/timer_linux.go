@@ -11,7 +11,7 @@ import (
 func threadClock() func() time.Time {
 	// A thread's clock, as pthread_getcpuclockid(3) makes it: the thread's ID inverted, then
 	// three bits for "of one thread" and "as scheduled".
-	id := int32(^unix.Gettid())<<3 | 6
+	id := int32(^unix.Gettid())<<3 | 6 //nolint:gosec // a thread's ID has 22 bits
 	read := func() (at unix.Timespec, err error) { err = unix.ClockGettime(id, &at); return at, err }
 	if _, err := read(); err != nil {
 		return nil

@@ -30,16 +30,16 @@ func floatValue(f float64) value {
 	if f != f {
 		return valNaN
 	}
-	return value(math.Float64bits(f) - floatAddend)
+	return value(math.Float64bits(f) - floatAddend) //nolint:gosec // the same bits, as the engine reads them
 }
 
 // numberOf unboxes a number; ok is false for anything else.
 func numberOf(v value) (f float64, ok bool) {
 	switch t := tagOf(v); {
 	case t == tagInt:
-		return float64(int32(v)), true
+		return float64(int32(v)), true //nolint:gosec // the same bits, as the engine reads them
 	case t < tagFirst || t > tagLast:
-		return math.Float64frombits(uint64(v) + floatAddend), true
+		return math.Float64frombits(uint64(v) + floatAddend), true //nolint:gosec // the same bits, as the engine reads them
 	default:
 		return 0, false
 	}
@@ -47,7 +47,7 @@ func numberOf(v value) (f float64, ok bool) {
 
 // bytesAsString views b as a string; the caller does not change b while the
 // string is in use.
-func bytesAsString(b []byte) string { return unsafe.String(unsafe.SliceData(b), len(b)) }
+func bytesAsString(b []byte) string { return unsafe.String(unsafe.SliceData(b), len(b)) } //nolint:gosec // the bytes do not change while the string is used
 
 // floatValueBits boxes the bits of a double.
 func floatValueBits(bits uint64) value { return floatValue(math.Float64frombits(bits)) }

@@ -164,7 +164,7 @@ func callers() string {
 // alloc copies b into linear memory, followed by a zero byte. It panics if
 // the engine has no memory left.
 func (v *vm) alloc(b string) int32 {
-	p := v.g.Malloc(int32(len(b)) + 1)
+	p := v.g.Malloc(int32(len(b)) + 1) //nolint:gosec // the engine's memory is smaller than 2 GiB
 	if p == 0 {
 		panic(errNoMemory)
 	}
@@ -194,13 +194,13 @@ func (v *vm) lend(b string, f func(ptr int32) value) value {
 
 // newString makes a string of UTF-8 text.
 func (v *vm) newString(s string) value {
-	return v.lend(s, func(p int32) value { return v.g.NewStringLen(v.ctx, p, int32(len(s))) })
+	return v.lend(s, func(p int32) value { return v.g.NewStringLen(v.ctx, p, int32(len(s))) }) //nolint:gosec // the engine's memory is smaller than 2 GiB
 }
 
 // newAtom makes the name of a property.
 func (v *vm) newAtom(name string) int32 {
 	p := v.alloc(name)
-	atom := v.g.NewAtomLen(v.ctx, p, int32(len(name)))
+	atom := v.g.NewAtomLen(v.ctx, p, int32(len(name))) //nolint:gosec // the engine's memory is smaller than 2 GiB
 	v.g.Free(p)
 	return atom
 }
@@ -208,14 +208,14 @@ func (v *vm) newAtom(name string) int32 {
 // newNumber makes a number.
 func (v *vm) newNumber(f float64) value {
 	if i := int32(f); float64(i) == f && (i != 0 || !signbit(f)) {
-		return value(uint32(i))
+		return value(uint32(i)) //nolint:gosec // the same bits, as the engine reads them
 	}
 	return floatValue(f)
 }
 
 // parseJSON makes a value of JSON text; the file name appears in errors.
 func (v *vm) parseJSON(s string, filename int32) value {
-	return v.lend(s, func(p int32) value { return v.g.ParseJSON(v.ctx, p, int32(len(s)), filename) })
+	return v.lend(s, func(p int32) value { return v.g.ParseJSON(v.ctx, p, int32(len(s)), filename) }) //nolint:gosec // the engine's memory is smaller than 2 GiB
 }
 
 // text is String(x) as UTF-8; ok is false if that threw, and the exception
@@ -260,13 +260,13 @@ func (v *vm) stringify(x value) value { return v.g.JSONStringify(v.ctx, x, valUn
 // native functions may read them late.
 func (v *vm) invoke(fn value, args ...value) value {
 	sp := v.g.StackPointer()
-	at := (sp - int32(8*len(args))) &^ 15
+	at := (sp - int32(8*len(args))) &^ 15 //nolint:gosec // the engine's memory is smaller than 2 GiB
 	v.g.SetStackPointer(at)
 	mem := v.g.Writable(at, 8*len(args))
 	for i, a := range args {
-		putUint64(mem, int32(8*i), uint64(a))
+		putUint64(mem, int32(8*i), uint64(a)) //nolint:gosec // the same bits, as the engine reads them
 	}
-	r := v.g.Call(v.ctx, fn, valUndef, int32(len(args)), at)
+	r := v.g.Call(v.ctx, fn, valUndef, int32(len(args)), at) //nolint:gosec // the engine's memory is smaller than 2 GiB
 	v.g.SetStackPointer(sp)
 	return r
 }
@@ -348,7 +348,7 @@ func (v *vm) throw(kind errorKind, format string, args ...any) (value, bool) {
 		msg = strings.ToValidUTF8(msg[:255], "")
 	}
 	v.lend(msg, func(p int32) value {
-		v.setWord(v.scratch+scratchArg, uint32(p))
+		v.setWord(v.scratch+scratchArg, uint32(p)) //nolint:gosec // the same bits, as the engine reads them
 		f, a := v.format, v.scratch+scratchArg
 		switch kind {
 		case typeError:
@@ -425,7 +425,7 @@ func (v *vm) hostClock() int64 {
 }
 
 func (v *vm) hostRandom(ptr, n int32) {
-	b := v.g.Writable(ptr, int(uint32(n)))
+	b := v.g.Writable(ptr, int(uint32(n))) //nolint:gosec // the same bits, as the engine reads them
 	if v.baseline {
 		clear(b)
 		return

@@ -36,7 +36,7 @@ func serve(t *testing.T, s *Server) string {
 func TestServerServesPageAndServiceOnLoopbackOnly(t *testing.T) {
 	service := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Content-Security-Policy", "script-src *")
-		io.WriteString(w, "service "+r.URL.RequestURI()+r.Header.Get("Cookie"))
+		_, _ = io.WriteString(w, "service "+r.URL.RequestURI()+r.Header.Get("Cookie")) //nolint:gosec // the test's own server
 	}))
 	defer service.Close()
 	at, err := url.Parse(service.URL)

@@ -61,10 +61,10 @@ func build(t *testing.T) (*bundle.Result, *sourcemap.Mapper) {
 	dir := t.TempDir()
 	for name, text := range app {
 		file := filepath.Join(dir, filepath.FromSlash(name))
-		if err := os.MkdirAll(filepath.Dir(file), 0o755); err != nil {
+		if err := os.MkdirAll(filepath.Dir(file), 0o755); err != nil { //nolint:gosec // the test's own directory
 			t.Fatal(err)
 		}
-		if err := os.WriteFile(file, []byte(text), 0o644); err != nil {
+		if err := os.WriteFile(file, []byte(text), 0o644); err != nil { //nolint:gosec // the test's own file
 			t.Fatal(err)
 		}
 	}

@@ -31,7 +31,7 @@ func TestReportsHoldNothingPrivate(t *testing.T) {
 }
 
 func TestLineMapSurvivesARoundTrip(t *testing.T) {
-	r := rand.New(rand.NewPCG(1, 2))
+	r := rand.New(rand.NewPCG(1, 2)) //nolint:gosec // a seeded test
 	want := make([]Place, 501)
 	for i := 1; i < len(want); i++ {
 		if want[i] = (Place{want[i-1].File, want[i-1].Line + 1}); r.IntN(3) == 0 {

@@ -301,7 +301,7 @@ func (e *entity) as(p app.Policy) *app.Caller {
 func bytesOf(numbers []int) []byte {
 	b := make([]byte, len(numbers))
 	for i, n := range numbers {
-		b[i] = byte(n)
+		b[i] = byte(n) //nolint:gosec // any byte will do
 	}
 	return b
 }

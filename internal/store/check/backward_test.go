@@ -123,11 +123,11 @@ func smallEntries(n int) (file []byte, name ledger.Name, root merkle.Hash) {
 			panic(err)
 		}
 		tree.Append(e.Leaf())
-		table = append(table, byte(len(file)), byte(len(file)>>8), byte(len(file)>>16), byte(len(file)>>24))
+		table = append(table, byte(len(file)), byte(len(file)>>8), byte(len(file)>>16), byte(len(file)>>24)) //nolint:gosec // a test's numbers are small
 		file = append(file, raw...)
 	}
 	for i := range 4 {
-		file[i] = byte(len(file) >> (8 * i))
+		file[i] = byte(len(file) >> (8 * i)) //nolint:gosec // a test's numbers are small
 	}
-	return append(file, table...), ledger.Name{Start: 1, End: synod.SeqNo(n), Committed: true}, tree.Root()
+	return append(file, table...), ledger.Name{Start: 1, End: synod.SeqNo(n), Committed: true}, tree.Root() //nolint:gosec // a test's numbers are small
 }

@@ -137,7 +137,7 @@ func writeNew(dir string, files []newFile, written *[]string) (err error) {
 	defer func() {
 		if err != nil {
 			for _, name := range *written {
-				os.Remove(name)
+				_ = os.Remove(name)
 			}
 		}
 	}()

@@ -77,7 +77,7 @@ func loadedFrom(t *testing.T, s *kv.Store) *kv.Store {
 // all is as if they had seen every transaction, and who looks at what was before goes on.
 func TestAdvanceEqualsApplyingEveryTransaction(t *testing.T) {
 	for seed := range uint64(30) {
-		rng := rand.New(rand.NewPCG(seed, 1))
+		rng := rand.New(rand.NewPCG(seed, 1)) //nolint:gosec // a seeded test
 		all, behind := kv.New(), kv.New()
 		told := map[string]string{}
 		behind.OnCommit("public:a", func(_ synod.TxID, w kv.MapWrites) {
@@ -88,16 +88,16 @@ func TestAdvanceEqualsApplyingEveryTransaction(t *testing.T) {
 				delete(told, string(key))
 			}
 		})
-		left, last := synod.SeqNo(1+rng.IntN(10)), synod.SeqNo(12+rng.IntN(10))
+		left, last := synod.SeqNo(1+rng.IntN(10)), synod.SeqNo(12+rng.IntN(10)) //nolint:gosec // a test's numbers are small
 		for seqno := synod.SeqNo(1); seqno <= last; seqno++ {
 			r := *rand.NewPCG(seed, uint64(seqno))
-			writeSome(t, all, rand.New(&r), seqno)
+			writeSome(t, all, rand.New(&r), seqno) //nolint:gosec // a seeded test
 			if seqno <= left {
 				r := *rand.NewPCG(seed, uint64(seqno))
-				writeSome(t, behind, rand.New(&r), seqno)
+				writeSome(t, behind, rand.New(&r), seqno) //nolint:gosec // a seeded test
 			}
 		}
-		behind.Compact(synod.SeqNo(rng.IntN(int(left) + 1)))
+		behind.Compact(synod.SeqNo(rng.IntN(int(left) + 1))) //nolint:gosec // a test's numbers are small
 		before := behind.Begin()
 		was := everything(before)
 		behind.Advance(loadedFrom(t, all))
@@ -119,7 +119,7 @@ func TestAdvanceEqualsApplyingEveryTransaction(t *testing.T) {
 		for seqno := last + 1; seqno <= last+5; seqno++ {
 			for _, s := range []*kv.Store{all, behind} {
 				r := *rand.NewPCG(seed, uint64(seqno))
-				writeSome(t, s, rand.New(&r), seqno)
+				writeSome(t, s, rand.New(&r), seqno) //nolint:gosec // a seeded test
 				s.Compact(seqno)
 			}
 		}

@@ -36,7 +36,7 @@ func setKey(key []byte, i int) []byte {
 
 // scramble is a bijection on 0..2^32-1, so that i -> scramble(i) % n visits
 // keys in no order.
-func scramble(i int) int { return int(uint32(i) * 2654435761) }
+func scramble(i int) int { return int(uint32(i) * 2654435761) } //nolint:gosec // a test's numbers are small
 
 type benchStore struct {
 	*Store
@@ -50,7 +50,7 @@ func newBench(n int) *benchStore {
 	b.ws.Maps = []MapWrites{{Name: "records", Writes: make([]Write, 1)}}
 	const batch = 1000
 	value := make([]byte, 32)
-	perm := rand.New(rand.NewPCG(1, 2)).Perm(n)
+	perm := rand.New(rand.NewPCG(1, 2)).Perm(n) //nolint:gosec // a seeded test
 	for len(perm) > 0 {
 		k := min(batch, len(perm))
 		ws := &WriteSet{Maps: []MapWrites{{Name: "records"}}}
@@ -154,7 +154,7 @@ func BenchmarkInsert(b *testing.B) {
 		key := make([]byte, 16)
 		for i := range b.N {
 			copy(key, "record-")
-			binary.BigEndian.PutUint64(key[7:], uint64(scramble(i))<<32|uint64(i))
+			binary.BigEndian.PutUint64(key[7:], uint64(scramble(i))<<32|uint64(i)) //nolint:gosec // a test's numbers are small
 			s.ws.Maps[0].Writes[0] = Write{key, value}
 			s.commit(&s.ws)
 			if i%100 == 99 {

@@ -16,11 +16,11 @@ type pair struct {
 func newPair(key, value []byte) pair {
 	data := make([]byte, len(key)+len(value))
 	copy(data[copy(data, key):], value)
-	return pair{unsafe.SliceData(data), uint32(len(data)), uint32(len(key))}
+	return pair{unsafe.SliceData(data), uint32(len(data)), uint32(len(key))} //nolint:gosec // size is the length of data
 }
 
-func (p *pair) key() []byte   { return unsafe.Slice(p.data, p.klen) }
-func (p *pair) value() []byte { return unsafe.Slice(p.data, p.size)[p.klen:] }
+func (p *pair) key() []byte   { return unsafe.Slice(p.data, p.klen) }          //nolint:gosec // size is the length of data
+func (p *pair) value() []byte { return unsafe.Slice(p.data, p.size)[p.klen:] } //nolint:gosec // size is the length of data
 
 // A version is one value of one key.
 type version struct {

@@ -103,11 +103,11 @@ func (d *decoder) bytes() []byte {
 // from the input's length, so a small input cannot cause a large allocation.
 func (d *decoder) count(size int) int {
 	n := d.u64()
-	if n > uint64(len(d.rest)/size) {
+	if n > uint64(len(d.rest)/size) { //nolint:gosec // a size is not negative
 		d.fail("count beyond the end")
 		return 0
 	}
-	return int(n)
+	return int(n) //nolint:gosec // at most the length of rest
 }
 
 func (d *decoder) fail(fault string) {

@@ -62,7 +62,7 @@ func TestConcurrentReadersSeeNoTornSnapshot(t *testing.T) {
 			if n != tx.Len(m) {
 				t.Errorf("snapshot %s: %d keys, Len %d", tx.ReadVersion(), n, tx.Len(m))
 			}
-			present := (uint64(start)+binary.BigEndian.Uint64(want))%7 != 0
+			present := (uint64(start)+binary.BigEndian.Uint64(want))%7 != 0 //nolint:gosec // a test's numbers are small
 			if v, ok := tx.Get(m, key(start)); ok != present || ok && string(v) != string(want) {
 				t.Errorf("snapshot %s: Get %x %v, want %x %v", tx.ReadVersion(), v, ok, want, present)
 			}
@@ -87,7 +87,7 @@ func TestConcurrentReadersSeeNoTornSnapshot(t *testing.T) {
 				default:
 					tx.Release()
 				}
-				if at, err := s.BeginAt(s.Compacted().SeqNo + synod.SeqNo(i%3)); err == nil {
+				if at, err := s.BeginAt(s.Compacted().SeqNo + synod.SeqNo(i%3)); err == nil { //nolint:gosec // a test's numbers are small
 					check(at, i%keys)
 					at.Release()
 				}

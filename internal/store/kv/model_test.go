@@ -476,7 +476,7 @@ func (m *model) drained() {
 }
 
 func newModel(t *testing.T, seed uint64) *model {
-	rnd := rand.New(rand.NewPCG(seed, 1))
+	rnd := rand.New(rand.NewPCG(seed, 1)) //nolint:gosec // a seeded test
 	m := &model{
 		t: t, rnd: rnd, store: New(), view: 2, wrote: map[synod.SeqNo][]modelKey{}, undone: map[modelKey]bool{},
 		tables: []string{"public:a", "b", "public:c"}[:1+rnd.IntN(3)],
@@ -496,7 +496,7 @@ func newModel(t *testing.T, seed uint64) *model {
 // compactions with a model that keeps every state whole.
 func TestStoreMatchesAModelUnderRandomOperations(t *testing.T) {
 	runs := tier.Size(t, "seeds", 40, 300)
-	for seed := range uint64(runs) {
+	for seed := range uint64(runs) { //nolint:gosec // a test's numbers are small
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			m := newModel(t, seed)
 			for range 2000 {

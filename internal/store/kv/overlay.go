@@ -67,13 +67,13 @@ func (o *overlay) set(w own) {
 		return
 	}
 	if o.index != nil {
-		o.index[string(w.key)] = int32(len(o.items))
+		o.index[string(w.key)] = int32(len(o.items)) //nolint:gosec // an entry has fewer than 2 billion keys
 	} else if len(o.items) == smallOverlay {
 		o.index = make(map[string]int32, 4*smallOverlay)
 		for i := range o.items {
 			o.index[string(o.items[i].key)] = int32(i)
 		}
-		o.index[string(w.key)] = int32(len(o.items))
+		o.index[string(w.key)] = int32(len(o.items)) //nolint:gosec // an entry has fewer than 2 billion keys
 	}
 	if o.items == nil {
 		o.items = o.items1[:0]

@@ -30,7 +30,7 @@ func (tx *Tx) recordKey(m *txMap, cell uint32, key []byte) {
 	}
 	r := keyRead{of: m.place, cell: cell}
 	if cell == 0 {
-		r.absent, tx.absent = uint32(len(tx.absent)), append(tx.absent, key)
+		r.absent, tx.absent = uint32(len(tx.absent)), append(tx.absent, key) //nolint:gosec // an entry has fewer than 2 billion keys
 	}
 	tx.reads = append(tx.reads, r)
 }

@@ -47,7 +47,7 @@ func heap() int64 {
 	runtime.GC()
 	var m runtime.MemStats
 	runtime.ReadMemStats(&m)
-	return int64(m.HeapAlloc)
+	return int64(m.HeapAlloc) //nolint:gosec // a test's numbers are small
 }
 
 // TestCostOfAMapDoesNotGrowWithTheirNumber wants an application with a map for each of its clients

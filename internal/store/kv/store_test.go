@@ -322,7 +322,7 @@ func TestEachMapListsTheMapsOfItsSnapshot(t *testing.T) {
 // TestKeysStayOrderedAsATableGrowsAndShrinks grows and shrinks one table through several levels of
 // its tree.
 func TestKeysStayOrderedAsATableGrowsAndShrinks(t *testing.T) {
-	rnd := rand.New(rand.NewPCG(3, 4))
+	rnd := rand.New(rand.NewPCG(3, 4)) //nolint:gosec // a seeded test
 	tab := newTable("m")
 	count := 0
 	const n = 20000

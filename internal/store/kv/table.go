@@ -57,7 +57,7 @@ func newTable(name string) *table {
 	return &table{name: name, seed: maphash.MakeSeed(), index: map[uint32]uint32{}}
 }
 
-func (t *table) hash(key []byte) uint32 { return uint32(maphash.Bytes(t.seed, key)) }
+func (t *table) hash(key []byte) uint32 { return uint32(maphash.Bytes(t.seed, key)) } //nolint:gosec // takes the lower half of the hash
 
 // find returns the key's cell, or 0.
 func (t *table) find(key []byte) uint32 {

@@ -51,7 +51,7 @@ func (l *Log) Append(first synod.SeqNo, entries [][]byte) error {
 		if err := l.appendSegment(first, entries[:n], heads[:n], completes); err != nil {
 			return err
 		}
-		first += synod.SeqNo(n)
+		first += synod.SeqNo(n) //nolint:gosec // a size is not negative
 		entries, heads = entries[n:], heads[n:]
 	}
 	return nil
@@ -130,8 +130,8 @@ func (l *Log) appendSegment(first synod.SeqNo, entries [][]byte, heads []head, c
 		if size > offsetMax {
 			return fmt.Errorf("append %d to %s: %w", first+synod.SeqNo(i), c.name, ErrChunkFull)
 		}
-		positions = append(positions, uint32(size))
-		size += int64(h.size)
+		positions = append(positions, uint32(size)) //nolint:gosec // at most offsetMax
+		size += int64(h.size)                       //nolint:gosec // the size of an entry in memory
 	}
 	h := c.h
 	if isNew {
@@ -259,7 +259,7 @@ func (l *Log) complete() error {
 // pointToTable writes the header of a chunk whose positions table is on disk.
 func (l *Log) pointToTable(f File, path string, table int64) error {
 	var b [chunkHeader]byte
-	binary.LittleEndian.PutUint64(b[:], uint64(table))
+	binary.LittleEndian.PutUint64(b[:], uint64(table)) //nolint:gosec // a size is not negative
 	if _, err := f.WriteAt(b[:], 0); err != nil {
 		return l.fail("write", path, err)
 	}

@@ -49,7 +49,7 @@ func BenchmarkAppend(b *testing.B) {
 				if err := l.Append(first, batch); err != nil {
 					b.Fatal(err)
 				}
-				first += synod.SeqNo(n)
+				first += synod.SeqNo(n) //nolint:gosec // a test's numbers are small
 			}
 			b.ReportMetric(float64(b.Elapsed())/float64(b.N*n), "ns/entry")
 			b.ReportMetric(100*float64(spent)/float64(b.Elapsed()), "%sync")
@@ -71,7 +71,7 @@ func BenchmarkRead(b *testing.B) {
 	for _, n := range []synod.SeqNo{1, 16, 256} {
 		b.Run(fmt.Sprint(n), func(b *testing.B) {
 			from := synod.SeqNo(1)
-			b.SetBytes(int64(n) * 257)
+			b.SetBytes(int64(n) * 257) //nolint:gosec // a test's numbers are small
 			for b.Loop() {
 				if _, err := l.Read(from, from+n-1, 0); err != nil {
 					b.Fatal(err)

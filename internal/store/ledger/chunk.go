@@ -69,8 +69,8 @@ func findTable(r io.ReaderAt, size int64) (table, count int64, err error) {
 	if offset < chunkHeader {
 		return 0, 0, corrupt(0, 0, "positions table at %d in a file of %d bytes", offset, size)
 	}
-	length := size - int64(offset)
-	if length == 0 || length%positionSize != 0 || length/positionSize > int64(offset)/entryMin {
+	length := size - int64(offset)                                                               //nolint:gosec // offset is at most size
+	if length == 0 || length%positionSize != 0 || length/positionSize > int64(offset)/entryMin { //nolint:gosec // offset is at most size
 		return 0, 0, corrupt(int64(offset), 0, "positions table of %d bytes", length) //nolint:gosec // offset is at most size
 	}
 	return int64(offset), length / positionSize, nil //nolint:gosec // offset is at most size
@@ -171,7 +171,7 @@ func (s *Scanner) nextInFile(e *Entry) (*Entry, error) {
 	switch {
 	case reason != "":
 		return nil, s.fault("%s", reason)
-	case h.size > uint64(s.end-s.off):
+	case h.size > uint64(s.end-s.off): //nolint:gosec // a size is not negative
 		return nil, s.fault("entry of %d bytes, but only %d are left", h.size, s.end-s.off)
 	case h.id.SeqNo != s.next:
 		return nil, s.fault("entry has seqno %d", h.id.SeqNo)
@@ -192,7 +192,7 @@ func (s *Scanner) nextInFile(e *Entry) (*Entry, error) {
 	if err != nil {
 		return nil, err.(*CorruptError).in("", s.off) //nolint:errorlint // Parse returns no other
 	}
-	s.off += int64(h.size)
+	s.off += int64(h.size) //nolint:gosec // the entry fits into the file
 	s.next++
 	s.read++
 	s.view = h.id.View

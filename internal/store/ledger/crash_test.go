@@ -43,7 +43,7 @@ func TestLedgerSurvivesCrashAtAnyStep(t *testing.T) {
 			}
 			crashes := 0
 			for seed := first; seed <= last; seed++ {
-				w := &world{rng: rand.New(rand.NewPCG(seed, uint64(model))), model: model, disk: faultfs.New(), committed: map[string][]byte{}}
+				w := &world{rng: rand.New(rand.NewPCG(seed, uint64(model))), model: model, disk: faultfs.New(), committed: map[string][]byte{}} //nolint:gosec // a seeded test
 				if err := w.run(); err != nil {
 					t.Fatalf("seed %d: %v\n%s", seed, err, strings.Join(w.trace, "\n"))
 				}
@@ -171,7 +171,7 @@ func (w *world) batch(first synod.SeqNo) [][]byte {
 		}
 		signed = k == signature || k == ending
 		id := synod.TxID{View: w.view, SeqNo: first + synod.SeqNo(len(entries))}
-		entries = append(entries, makeEntry(id, k, 200+w.rng.IntN(900), byte(w.rng.Uint32())))
+		entries = append(entries, makeEntry(id, k, 200+w.rng.IntN(900), byte(w.rng.Uint32()))) //nolint:gosec // a test's numbers are small
 	}
 	return entries
 }

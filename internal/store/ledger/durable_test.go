@@ -16,7 +16,7 @@ import (
 // for the same reason. What the first that starts finds is on disk: a power failure
 // takes none of it.
 func TestAfterFailedSync(t *testing.T) {
-	seed := rand.New(rand.NewPCG(1, 1))
+	seed := rand.New(rand.NewPCG(1, 1)) //nolint:gosec // a seeded test
 	for failures := range 3 {
 		disk := faultfs.New()
 		l := open(t, ledger.Config{FS: disk})
@@ -53,7 +53,7 @@ func TestEvictedAfterFailedSync(t *testing.T) {
 	if err := l.Append(4, series(2, 4, plain, plain, signature)); err == nil {
 		t.Fatal("appended")
 	}
-	disk = disk.Reboot(faultfs.Kept, rand.New(rand.NewPCG(1, 1))) // the process alone
+	disk = disk.Reboot(faultfs.Kept, rand.New(rand.NewPCG(1, 1))) //nolint:gosec // a seeded test; the process alone
 	l = open(t, ledger.Config{FS: disk, Check: func(*ledger.Entry) error {
 		disk.Evict()
 		return nil
@@ -93,7 +93,7 @@ func TestOpenMakesCopiedChunksDurable(t *testing.T) {
 	}
 	disk = copied()
 	open(t, ledger.Config{FS: disk})
-	disk = disk.Reboot(faultfs.Ordered, rand.New(rand.NewPCG(2, 1)))
+	disk = disk.Reboot(faultfs.Ordered, rand.New(rand.NewPCG(2, 1))) //nolint:gosec // a seeded test
 	if got := open(t, ledger.Config{FS: disk}).Last(); got != synod.SeqNo(2) {
 		t.Errorf("%d entries are left of 2", got)
 	}

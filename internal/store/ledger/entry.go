@@ -90,7 +90,7 @@ type Entry struct {
 // PutHeader writes the header of an entry with size bytes after the header
 // into b[:HeaderSize].
 func PutHeader(b []byte, flags byte, size int) {
-	binary.LittleEndian.PutUint64(b, uint64(size)<<16|uint64(flags)<<8|formatVersion)
+	binary.LittleEndian.PutUint64(b, uint64(size)<<16|uint64(flags)<<8|formatVersion) //nolint:gosec // a size is not negative
 }
 
 // AppendPublicHeader appends the start of the public domain of an ordinary entry (type 4),
@@ -121,7 +121,7 @@ func Build(flags byte, tag [16]byte, iv [12]byte, public, cipher []byte) []byte 
 func IV(id synod.TxID) [12]byte {
 	var iv [12]byte
 	binary.LittleEndian.PutUint64(iv[:], uint64(id.SeqNo))
-	binary.LittleEndian.PutUint32(iv[8:], uint32(id.View))
+	binary.LittleEndian.PutUint32(iv[8:], uint32(id.View)) //nolint:gosec // a secret refuses views of more than 31 bits
 	return iv
 }
 
@@ -137,10 +137,10 @@ type head struct {
 // is empty.
 func parseHead(b []byte) (head, string) {
 	word := binary.LittleEndian.Uint64(b)
-	h := head{flags: byte(word >> 8), size: word>>16 + HeaderSize}
+	h := head{flags: byte(word >> 8), size: word>>16 + HeaderSize} //nolint:gosec // takes single bytes of the number
 	switch view := binary.LittleEndian.Uint32(b[IVAt+8:]); {
-	case byte(word) != formatVersion:
-		return h, fmt.Sprintf("version %d, want %d", byte(word), formatVersion)
+	case byte(word) != formatVersion: //nolint:gosec // takes single bytes of the number
+		return h, fmt.Sprintf("version %d, want %d", byte(word), formatVersion) //nolint:gosec // takes single bytes of the number
 	case h.flags&^(FlagForceChunkAfter|FlagForceChunkBefore) != 0:
 		return h, fmt.Sprintf("unknown flags %#x", h.flags)
 	case h.size < entryMin:
@@ -229,7 +229,7 @@ func (e *Entry) split(b []byte, size uint64) error {
 	if public < 1+8+8 || public > size-PublicAt {
 		return corrupt(LengthAt, e.TxID.SeqNo, "public domain of %d bytes in an entry of %d", public, size)
 	}
-	public = min(public, uint64(len(b)-PublicAt))
+	public = min(public, uint64(len(b)-PublicAt)) //nolint:gosec // a size is not negative
 	e.Public = b[PublicAt : PublicAt+public : PublicAt+public]
 	e.Cipher = b[PublicAt+public:]
 	e.Type = EntryType(e.Public[0])
@@ -293,7 +293,7 @@ func (e *Entry) firstMap() string {
 		return ""
 	}
 	n := binary.LittleEndian.Uint64(e.PublicMaps)
-	if n > uint64(len(e.PublicMaps)-8) {
+	if n > uint64(len(e.PublicMaps)-8) { //nolint:gosec // a size is not negative
 		return ""
 	}
 	return string(e.PublicMaps[8 : 8+n])

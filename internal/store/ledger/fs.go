@@ -68,7 +68,7 @@ type disk struct {
 const filePerm = 0o600
 
 func (disk) Create(path string) (File, error) {
-	f, err := os.OpenFile(path, os.O_RDWR|os.O_CREATE|os.O_EXCL, filePerm)
+	f, err := os.OpenFile(path, os.O_RDWR|os.O_CREATE|os.O_EXCL, filePerm) //nolint:gosec // the caller names the file
 	if err != nil {
 		return nil, err
 	}

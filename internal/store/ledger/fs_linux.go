@@ -50,7 +50,7 @@ func Space(dir string) (free, size int64, ok bool) {
 	if err := unix.Statfs(dir, &s); err != nil {
 		return 0, 0, false
 	}
-	return int64(s.Bavail) * s.Bsize, int64(s.Blocks) * s.Bsize, true
+	return int64(s.Bavail) * s.Bsize, int64(s.Blocks) * s.Bsize, true //nolint:gosec // no disk has 8 EiB
 }
 
 // forget asks the system to drop the cached pages of a file. The system may ignore this.

@@ -67,7 +67,7 @@ func lateChunks(t *testing.T) {
 		}
 		for i := range got {
 			if !bytes.Equal(got[i], want[i]) {
-				t.Errorf("entry %d differs", int(span[0])+i)
+				t.Errorf("entry %d differs", int(span[0])+i) //nolint:gosec // a test's numbers are small
 			}
 		}
 	}

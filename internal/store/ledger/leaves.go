@@ -202,7 +202,7 @@ func chunkEnd(r io.ReaderAt, size int64, name Name) (int64, error) {
 	if end < chunkHeader || end > uint64(size) || uint64(size)-end != entries*positionSize || entries > end/entryMin {
 		return 0, corrupt(0, name.Start, "positions table at %d in a file of %d bytes with %d entries", end, size, entries)
 	}
-	return int64(end), nil
+	return int64(end), nil //nolint:gosec // end is at most size
 }
 
 // headAt reads the head of an entry at a position in a chunk whose entries end at end.
@@ -213,7 +213,7 @@ func headAt(b []byte, at, end int64, seqno synod.SeqNo) (head, error) {
 	h, reason := parseHead(b)
 	switch {
 	case reason != "":
-	case h.size > uint64(end-at):
+	case h.size > uint64(end-at): //nolint:gosec // a size is not negative
 		reason = fmt.Sprintf("entry of %d bytes, but only %d are left", h.size, end-at)
 	case h.id.SeqNo != seqno:
 		reason = fmt.Sprintf("entry has seqno %d", h.id.SeqNo)

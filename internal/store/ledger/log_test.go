@@ -368,7 +368,7 @@ func TestLogStaysFailedAfterAFailedSync(t *testing.T) {
 	if diff := cmp.Diff(entries[:2], all(t, l)); diff != "" {
 		t.Error(diff)
 	}
-	l = open(t, ledger.Config{FS: disk.Reboot(faultfs.Ordered, rand.New(rand.NewPCG(1, 1)))})
+	l = open(t, ledger.Config{FS: disk.Reboot(faultfs.Ordered, rand.New(rand.NewPCG(1, 1)))}) //nolint:gosec // a seeded test
 	testkit.NoError(t, l.Append(3, entries[2:]))
 	if diff := cmp.Diff(entries, all(t, l)); diff != "" {
 		t.Error(diff)
@@ -593,7 +593,7 @@ func TestConcurrentReadersSeeWholeEntries(t *testing.T) {
 	var readers sync.WaitGroup
 	for r := range 3 {
 		readers.Go(func() {
-			rng := rand.New(rand.NewPCG(uint64(r), 0))
+			rng := rand.New(rand.NewPCG(uint64(r), 0)) //nolint:gosec // a seeded test
 			for {
 				select {
 				case <-stop:
@@ -623,12 +623,12 @@ func TestConcurrentReadersSeeWholeEntries(t *testing.T) {
 			}
 		})
 	}
-	rng := rand.New(rand.NewPCG(9, 9))
+	rng := rand.New(rand.NewPCG(9, 9)) //nolint:gosec // a seeded test
 	view := synod.View(2)
 	for range 120 {
 		first := l.Last() + 1
 		if rng.IntN(4) == 0 {
-			first -= min(first-l.Committed()-1, synod.SeqNo(rng.IntN(12)))
+			first -= min(first-l.Committed()-1, synod.SeqNo(rng.IntN(12))) //nolint:gosec // a test's numbers are small
 			view++
 		}
 		kinds := make([]kind, 1+rng.IntN(6))

@@ -350,7 +350,7 @@ func (l *Log) collect(c *chunk, s *Scanner) (*CorruptError, error) {
 			s.off, c.size = at, at
 			return bad, nil
 		}
-		c.positions = append(c.positions, uint32(at))
+		c.positions = append(c.positions, uint32(at)) //nolint:gosec // at most offsetMax
 		c.end = e.TxID.SeqNo
 		c.ends = e.Flags&FlagForceChunkAfter != 0
 	}

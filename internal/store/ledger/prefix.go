@@ -67,7 +67,7 @@ func (l *Log) OpenPrefix(name PrefixName, committed synod.SeqNo) (*Prefix, error
 		}
 		from := s.offset(name.Start)
 		p.size = s.offset(name.End+1) - from
-		p.header, p.table = binary.LittleEndian.AppendUint64(nil, uint64(chunkHeader+p.size)), nil
+		p.header, p.table = binary.LittleEndian.AppendUint64(nil, uint64(chunkHeader+p.size)), nil //nolint:gosec // a size is not negative
 		for seqno := name.Start; seqno <= name.End; seqno++ {
 			p.table = binary.LittleEndian.AppendUint32(p.table, uint32(chunkHeader+s.offset(seqno)-from)) //nolint:gosec // at most the position in the whole file
 		}

@@ -109,10 +109,10 @@ func (l *Log) readPart(from, to synod.SeqNo, maxBytes int) ([][]byte, error) {
 	err := l.at(from, to, func(s span) error {
 		to := min(to, s.last)
 		if maxBytes > 0 {
-			over := sort.Search(int(to-from), func(i int) bool {
-				return s.offset(from+synod.SeqNo(i)+2)-s.offset(from) > int64(maxBytes)
+			over := sort.Search(int(to-from), func(i int) bool { //nolint:gosec // the entries of one file
+				return s.offset(from+synod.SeqNo(i)+2)-s.offset(from) > int64(maxBytes) //nolint:gosec // a size is not negative
 			})
-			to = from + synod.SeqNo(over)
+			to = from + synod.SeqNo(over) //nolint:gosec // a size is not negative
 		}
 		buf, err := s.read(from, to, 0)
 		if err != nil {
@@ -146,7 +146,7 @@ type span struct {
 }
 
 func (s *span) offset(seqno synod.SeqNo) int64 {
-	if i := int(seqno - s.start); i < len(s.positions) {
+	if i := int(seqno - s.start); i < len(s.positions) { //nolint:gosec // the entries of one file
 		return int64(s.positions[i])
 	}
 	return s.end
@@ -203,7 +203,7 @@ func (s *span) head(b []byte, seqno synod.SeqNo) (head, error) {
 	case reason != "":
 	case h.id.SeqNo != seqno:
 		reason = fmt.Sprintf("entry has seqno %d", h.id.SeqNo)
-	case h.size != uint64(size):
+	case h.size != uint64(size): //nolint:gosec // a size is not negative
 		reason = fmt.Sprintf("entry has %d bytes, want %d", h.size, size)
 	}
 	if reason == "" {

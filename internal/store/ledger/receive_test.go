@@ -183,7 +183,7 @@ func TestCrashDuringReceiveLeavesWholeChunksWithoutGaps(t *testing.T) {
 			return
 		}
 		for _, model := range []faultfs.Model{faultfs.Ordered, faultfs.Zeroed, faultfs.Unordered, faultfs.Kept} {
-			rng := rand.New(rand.NewPCG(uint64(step), uint64(model)))
+			rng := rand.New(rand.NewPCG(uint64(step), uint64(model))) //nolint:gosec // a seeded test
 			again := open(t, ledger.Config{Dir: dir, FS: disk.Reboot(model, rng), After: last})
 			first := again.First()
 			if _, err := again.Read(first, last+2, 0); err != nil {
@@ -233,7 +233,7 @@ func TestReuniteRestoresCommittedChunksAfterSkip(t *testing.T) {
 	want = append(want, ledger.Name{Start: last + 1, End: last + 2, Committed: true}.String())
 	slices.Sort(want)
 	wantNames(t, disk, want...)
-	if got, err := l.Read(1, last+2, 0); err != nil || len(got) != int(last+2) {
+	if got, err := l.Read(1, last+2, 0); err != nil || len(got) != int(last+2) { //nolint:gosec // a test's numbers are small
 		t.Errorf("%d entries, %v", len(got), err)
 	}
 }

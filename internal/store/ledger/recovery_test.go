@@ -86,7 +86,7 @@ func TestRecoveryKilledAtEveryStep(t *testing.T) {
 				disk := lostService(t)
 				disk.CrashAt(base + step)
 				done, _ := recoverOn(disk)
-				after := disk.Reboot(model, rand.New(rand.NewPCG(seed, uint64(step))))
+				after := disk.Reboot(model, rand.New(rand.NewPCG(seed, uint64(step)))) //nolint:gosec // a seeded test
 				l, err := ledger.Open(ledger.Config{Dir: "ledger", FS: after, Recover: true})
 				if err != nil {
 					t.Fatalf("%s, after %q: %v", name, done, err)

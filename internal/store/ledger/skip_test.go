@@ -39,7 +39,7 @@ func TestSkipContinuesAfterASnapshotAndKeepsCommittedEntries(t *testing.T) {
 		}
 	}
 	for _, seqno := range []int{8, 9, 20, 24} {
-		if _, err := l.Read(synod.SeqNo(seqno), synod.SeqNo(seqno), 0); !errors.Is(err, ledger.ErrNotFound) {
+		if _, err := l.Read(synod.SeqNo(seqno), synod.SeqNo(seqno), 0); !errors.Is(err, ledger.ErrNotFound) { //nolint:gosec // a test's numbers are small
 			t.Errorf("entry %d: %v", seqno, err)
 		}
 	}

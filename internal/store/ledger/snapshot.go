@@ -52,8 +52,8 @@ func ReadSnapshotHead(r io.ReaderAt, size int64) (*SnapshotHead, error) {
 		MapsAt: headFixed, ReceiptAt: int64(word>>16 + HeaderSize),
 	}
 	switch {
-	case byte(word) != formatVersion:
-		return nil, corrupt(0, 0, "version %d, want %d", byte(word), formatVersion)
+	case byte(word) != formatVersion: //nolint:gosec // takes single bytes of the number
+		return nil, corrupt(0, 0, "version %d, want %d", byte(word), formatVersion) //nolint:gosec // takes single bytes of the number
 	case byte(word>>8) != 0:
 		return nil, corrupt(1, 0, "flags %#x in a snapshot", byte(word>>8))
 	case h.ReceiptAt < headFixed || h.ReceiptAt > size:
@@ -63,7 +63,7 @@ func ReadSnapshotHead(r io.ReaderAt, size int64) (*SnapshotHead, error) {
 	if public < headFixed-PublicAt || public > uint64(h.ReceiptAt-PublicAt) {
 		return nil, corrupt(LengthAt, h.SeqNo, "public domain of %d bytes in an entry of %d", public, h.ReceiptAt)
 	}
-	h.CipherAt = PublicAt + int64(public)
+	h.CipherAt = PublicAt + int64(public) //nolint:gosec // public is below ReceiptAt
 	return h, h.readPublic(r, b)
 }
 
@@ -80,7 +80,7 @@ func (h *SnapshotHead) readPublic(r io.ReaderAt, b []byte) error {
 		return corrupt(PublicAt+1, h.SeqNo, "seqno is not the initialisation vector's")
 	case binary.LittleEndian.Uint64(b[PublicAt+17:]) != uint64(len(h.Hash)):
 		return corrupt(PublicAt+17, h.SeqNo, "hash is not 32 bytes")
-	case views%8 != 0 || views > viewStartsMax || views > uint64(h.CipherAt-h.MapsAt):
+	case views%8 != 0 || views > viewStartsMax || views > uint64(h.CipherAt-h.MapsAt): //nolint:gosec // a size is not negative
 		return corrupt(viewsAt, h.SeqNo, "view history is incomplete or too long")
 	}
 	copy(h.Hash[:], b[viewsAt-len(h.Hash):])

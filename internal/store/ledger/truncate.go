@@ -60,7 +60,7 @@ func (l *Log) truncate(last synod.SeqNo) error {
 		l.cache.drop(c)
 	}
 	if shorter != nil {
-		kept := int(last - shorter.start + 1)
+		kept := int(last - shorter.start + 1) //nolint:gosec // the entries of one file
 		shorter.end, shorter.size = last, int64(shorter.positions[kept])
 		shorter.positions = slices.Clone(shorter.positions[:kept])
 		l.cache.drop(shorter)

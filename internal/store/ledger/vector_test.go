@@ -71,7 +71,7 @@ func verifyRoots(t *testing.T, dir string) (entries, signatures int) {
 	leaves := [][32]byte{{}}
 	err := ledger.Walk(dir, ledger.WalkOptions{Uncommitted: true}, func(at ledger.Place, e *ledger.Entry) error {
 		entries++
-		if e.TxID.SeqNo != synod.SeqNo(entries) {
+		if e.TxID.SeqNo != synod.SeqNo(entries) { //nolint:gosec // a test's numbers are small
 			t.Errorf("%s: entry %d is %s", at.File, entries, e.TxID)
 		}
 		if again := ledger.Build(e.Flags, e.Tag, e.IV, e.Public, e.Cipher); !bytes.Equal(again, e.Raw) {

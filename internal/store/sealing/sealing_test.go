@@ -195,7 +195,7 @@ func TestCrashLeavesOldOrNewSealedFile(t *testing.T) {
 			for seed := range uint64(8) {
 				disk := faultfs.New()
 				removing := life(disk, step)
-				disk = disk.Reboot(model, rand.New(rand.NewPCG(seed, uint64(step))))
+				disk = disk.Reboot(model, rand.New(rand.NewPCG(seed, uint64(step)))) //nolint:gosec // a seeded test
 				d := sealing.NewDir(dir, disk, mine)
 				got, err := d.Read()
 				switch {
@@ -241,11 +241,11 @@ func TestAfterFailedSync(t *testing.T) {
 		if _, err := sealing.NewDir(dir, disk, mine).Write(want); !errors.Is(err, syscall.EIO) {
 			t.Fatalf("sealed on a disk that fails to %s: %v", fails, err)
 		}
-		disk = disk.Reboot(faultfs.Kept, rand.New(rand.NewPCG(1, 1))) // the process alone
+		disk = disk.Reboot(faultfs.Kept, rand.New(rand.NewPCG(1, 1))) //nolint:gosec // a seeded test; the process alone
 		if _, err := sealing.NewDir(dir, disk, mine).Write(want); err != nil {
 			t.Fatal(err)
 		}
-		disk = disk.Reboot(faultfs.Ordered, rand.New(rand.NewPCG(1, 1))) // the machine
+		disk = disk.Reboot(faultfs.Ordered, rand.New(rand.NewPCG(1, 1))) //nolint:gosec // a seeded test; the machine
 		if got, err := sealing.NewDir(dir, disk, mine).Read(); err != nil || !same(got, want) {
 			t.Errorf("after a failed %s: %v", fails, err)
 		}
@@ -276,11 +276,11 @@ func TestUnboundKeyIsRefusedWithAdvice(t *testing.T) {
 // could read.
 func TestOtherUsersCannotReadSealedFiles(t *testing.T) {
 	where := filepath.Join(t.TempDir(), "sealed")
-	if err := os.Mkdir(where, 0o755); err != nil {
+	if err := os.Mkdir(where, 0o755); err != nil { //nolint:gosec // the test's own directory
 		t.Fatal(err)
 	}
 	for _, name := range []string{"7.sealed.json", "notes.txt"} {
-		if err := os.WriteFile(filepath.Join(where, name), []byte("{}"), 0o644); err != nil {
+		if err := os.WriteFile(filepath.Join(where, name), []byte("{}"), 0o644); err != nil { //nolint:gosec // the test's own file
 			t.Fatal(err)
 		}
 	}

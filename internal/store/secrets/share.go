@@ -115,7 +115,7 @@ func NewWrappingKeyOn(hardware bool, threshold, count int) (*WrappingKey, error)
 		if hardware && limb == limbs-1 {
 			coefficients = []uint64{hardwareMark}
 		}
-		w.Full.y[limb] = uint32(coefficients[0])
+		w.Full.y[limb] = uint32(coefficients[0]) //nolint:gosec // an element of the field has 31 bits
 		for i := range w.Shares {
 			w.Shares[i].y[limb] = evaluate(coefficients, uint64(w.Shares[i].x))
 		}
@@ -198,7 +198,7 @@ func Combine(shares []Share, threshold int) (Share, error) {
 // have different values of x.
 func interpolate(shares []Share, x uint32) Share {
 	if shares[0].isFormer() {
-		return Share{x: x, former: formerAt(shares, byte(x))}
+		return Share{x: x, former: formerAt(shares, byte(x))} //nolint:gosec // shares of this form have an x of one byte
 	}
 	out := Share{x: x}
 	at := uint64(x) % prime

@@ -49,7 +49,7 @@ func (s *Secret) Stream(iv [IVSize]byte) *Stream {
 	first[aes.BlockSize-1] = 1
 	counter := first
 	counter[aes.BlockSize-1] = 2
-	st := &Stream{aead: s.aead, ctr: cipher.NewCTR(block, counter[:]), iv: iv, buf: make([]byte, 0, streamChunk)}
+	st := &Stream{aead: s.aead, ctr: cipher.NewCTR(block, counter[:]), iv: iv, buf: make([]byte, 0, streamChunk)} //nolint:gosec // the IV is the transaction's ID, which is used once
 	block.Encrypt(zero[:], zero[:])
 	block.Encrypt(first[:], first[:])
 	st.h, st.mask = load(zero[:]), load(first[:])
@@ -99,7 +99,7 @@ func (s *Stream) begin(n int) {
 		s.moved = true
 		s.fold()
 	}
-	s.text += uint64(n)
+	s.text += uint64(n) //nolint:gosec // a size is not negative
 }
 
 func (s *Stream) absorb(p []byte) {

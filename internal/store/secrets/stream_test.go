@@ -10,11 +10,11 @@ import (
 
 // TestStreamIsGCM compares with the standard library's GCM over one piece.
 func TestStreamIsGCM(t *testing.T) {
-	rng := rand.New(rand.NewPCG(1, 2))
+	rng := rand.New(rand.NewPCG(1, 2)) //nolint:gosec // a seeded test
 	random := func(n int) []byte {
 		b := make([]byte, n)
 		for i := range b {
-			b[i] = byte(rng.Uint32())
+			b[i] = byte(rng.Uint32()) //nolint:gosec // a test's numbers are small
 		}
 		return b
 	}

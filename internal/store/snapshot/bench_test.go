@@ -37,7 +37,7 @@ func large(b testing.TB, keys int) *service {
 
 func key(i int) []byte {
 	k := make([]byte, 16)
-	binary.BigEndian.PutUint64(k, uint64(i)*0x9e3779b97f4a7c15)
+	binary.BigEndian.PutUint64(k, uint64(i)*0x9e3779b97f4a7c15) //nolint:gosec // a test's numbers are small
 	return k
 }
 

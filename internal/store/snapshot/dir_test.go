@@ -296,7 +296,7 @@ func TestReceiveKeepsOnlyWholeVerifiedSnapshots(t *testing.T) {
 func TestCrashLeavesNoPartialSnapshot(t *testing.T) {
 	for _, model := range []faultfs.Model{faultfs.Ordered, faultfs.Zeroed, faultfs.Unordered, faultfs.Kept} {
 		for seed := range uint64(3) {
-			rng := rand.New(rand.NewPCG(seed, uint64(model)))
+			rng := rand.New(rand.NewPCG(seed, uint64(model))) //nolint:gosec // a seeded test
 			survived := 0
 			for step := 1; ; step++ {
 				s := newService(t, 2)
@@ -460,7 +460,7 @@ func TestCopiedSnapshotIsMadeDurableOrRefused(t *testing.T) {
 			continue
 		}
 		testkit.NoError(t, err)
-		after := disk.Reboot(faultfs.Ordered, rand.New(rand.NewPCG(1, 1))).Files()
+		after := disk.Reboot(faultfs.Ordered, rand.New(rand.NewPCG(1, 1))).Files() //nolint:gosec // a seeded test
 		if string(after[name]) != "state" {
 			t.Errorf("after a power failure there is %q", after)
 		}

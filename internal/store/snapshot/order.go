@@ -20,7 +20,7 @@ const (
 const hashes = 1 << 32
 
 // orderOf returns the hash by which a map's entries are sorted.
-func orderOf(key []byte) uint32 { return uint32(siphash.Hash(hashKey0, hashKey1, key)) }
+func orderOf(key []byte) uint32 { return uint32(siphash.Hash(hashKey0, hashKey1, key)) } //nolint:gosec // takes the lower half of the hash
 
 // rowsMax is the number of keys that are sorted at once, with 64 bytes each. A larger map is read
 // once for each part. If somebody has chosen keys with similar hashes, there are more parts, but

@@ -26,7 +26,7 @@ func TestKeyHashMatchesSipHashVectors(t *testing.T) {
 		"": 0xc8e72faac5f4ecca, "a": 0x2f70f674197c4575, "b": 0x34adb122d46266e5, "k": 0xf23d4a107ff67728,
 		"\x00\x00\x00\x00\x00\x00\x00\x00": 0xe2b6aab3a6b9ff73, "hello world": 0x25f25b6ac22431da,
 	} {
-		if got := siphash.Hash(hashKey0, hashKey1, []byte(key)); got != want || orderOf([]byte(key)) != uint32(want) {
+		if got := siphash.Hash(hashKey0, hashKey1, []byte(key)); got != want || orderOf([]byte(key)) != uint32(want) { //nolint:gosec // a test's numbers are small
 			t.Errorf("hash of %q is %x, want %x", key, got, want)
 		}
 	}

@@ -59,7 +59,7 @@ func newService(t testing.TB, view synod.View) *service {
 			Issuer: "issuer", Subject: "subject", Now: func() time.Time { return now },
 		},
 	}
-	s.views = slices.Repeat([]synod.SeqNo{1}, int(view))
+	s.views = slices.Repeat([]synod.SeqNo{1}, int(view)) //nolint:gosec // a test's numbers are small
 	s.chain.Set(1, secrets.SecretFrom([32]byte{1, 2, 3}))
 	s.set(tables.Service, tables.UnitKey(), testkit.Must(json.Marshal(tables.ServiceInfo{Cert: pem, Status: tables.ServiceOpen})))
 	return s
@@ -160,14 +160,14 @@ func (s *service) random(rng *rand.Rand, transactions int) {
 			for range rng.IntN(4) {
 				key := make([]byte, rng.IntN(3))
 				for i := range key {
-					key[i] = byte(rng.IntN(12))
+					key[i] = byte(rng.IntN(12)) //nolint:gosec // a test's numbers are small
 				}
 				switch {
 				case seen[string(key)]:
 				case rng.IntN(4) == 0:
 					m.Removes = append(m.Removes, key)
 				default:
-					m.Writes = append(m.Writes, kv.Write{Key: key, Value: bytes.Repeat([]byte{byte(rng.Uint32())}, rng.IntN(40))})
+					m.Writes = append(m.Writes, kv.Write{Key: key, Value: bytes.Repeat([]byte{byte(rng.Uint32())}, rng.IntN(40))}) //nolint:gosec // a test's numbers are small
 				}
 				seen[string(key)] = true
 			}
@@ -183,8 +183,8 @@ func (s *service) random(rng *rand.Rand, transactions int) {
 func TestRandomStatesLoadAsWritten(t *testing.T) {
 	for seed := range uint64(20) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
-			rng := rand.New(rand.NewPCG(seed, 1))
-			s := newService(t, synod.View(2+rng.IntN(3)))
+			rng := rand.New(rand.NewPCG(seed, 1))         //nolint:gosec // a seeded test
+			s := newService(t, synod.View(2+rng.IntN(3))) //nolint:gosec // a test's numbers are small
 			s.random(rng, rng.IntN(200))
 			file, trust := s.snapshot()
 			at := trust.Name.SeqNo

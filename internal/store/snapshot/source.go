@@ -39,7 +39,7 @@ type source struct {
 }
 
 // left returns the number of remaining bytes.
-func (s *source) left() uint64 { return uint64(s.end-s.at) + uint64(len(s.rest)) }
+func (s *source) left() uint64 { return uint64(s.end-s.at) + uint64(len(s.rest)) } //nolint:gosec // a size is not negative
 
 // Read implements io.Reader.
 func (s *source) Read(p []byte) (int, error) {

@@ -131,7 +131,7 @@ func open(file io.ReaderAt, size int64, trust Trust) (*reader, error) {
 	iv := ledger.SnapshotIV(head.SeqNo)
 	copy(fixed[ledger.TagAt:], head.Tag[:])
 	copy(fixed[ledger.IVAt:], iv[:])
-	binary.LittleEndian.PutUint64(fixed[ledger.LengthAt:], uint64(head.CipherAt-ledger.PublicAt))
+	binary.LittleEndian.PutUint64(fixed[ledger.LengthAt:], uint64(head.CipherAt-ledger.PublicAt)) //nolint:gosec // a size is not negative
 	r.public = ledger.AppendSnapshotHeader(nil, head.SeqNo, head.Hash, head.ViewStarts)
 	binary.LittleEndian.PutUint64(r.public[1+8:], head.MaxConflict)
 	r.digest.Write(fixed)

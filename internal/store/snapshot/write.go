@@ -90,7 +90,7 @@ func write(ctx context.Context, f ledger.File, st State) (Entry, error) {
 	tag, iv := w.seal.Tag(), ledger.SnapshotIV(seqno)
 	copy(head[ledger.TagAt:], tag[:])
 	copy(head[ledger.IVAt:], iv[:])
-	binary.LittleEndian.PutUint64(head[ledger.LengthAt:], uint64(publicLen))
+	binary.LittleEndian.PutUint64(head[ledger.LengthAt:], uint64(publicLen)) //nolint:gosec // a size is not negative
 	if _, err := f.WriteAt(head, 0); err != nil {
 		return Entry{}, err
 	}
@@ -189,7 +189,7 @@ func (w *writer) block(b block) {
 		w.rows()
 		return
 	}
-	step := uint64(hashes / (b.keys/most + 1))
+	step := uint64(hashes / (b.keys/most + 1)) //nolint:gosec // a size is not negative
 	for p.to = 0; p.to < hashes && w.err == nil; {
 		p.from, p.to = p.to, min(p.to+step, hashes)
 		p.load(w.tx, b.name, 2*most)
@@ -202,12 +202,12 @@ func sizeOf(key, value []byte) uint64 {
 	return 8 + padded(len(key)) + 8 + 8 + padded(len(value))
 }
 
-func padded(n int) uint64 { return uint64(n+7) &^ 7 }
+func padded(n int) uint64 { return uint64(n+7) &^ 7 } //nolint:gosec // a size is not negative
 
 // rows writes the entries of the part (CCF: src/ds/map_serializers.h).
 func (w *writer) rows() {
 	for _, place := range w.part.places {
-		r := &w.part.rows[uint32(place)]
+		r := &w.part.rows[uint32(place)] //nolint:gosec // the lower half is the row
 		w.u64(uint64(len(r.key)))
 		w.put(r.key)
 		w.pad(len(r.key))

@@ -19,7 +19,7 @@ func create(path string, mode fs.FileMode) (*os.File, error) {
 }
 
 func syncFile(path string) error {
-	f, err := os.Open(path)
+	f, err := os.Open(path) //nolint:gosec // the caller names the file
 	if err != nil {
 		return err
 	}

@@ -22,7 +22,7 @@ func TestFileModeIsNeverWiderThanAsked(t *testing.T) {
 		name := filepath.Join(t.TempDir(), "key")
 		// What was there has another mode, and a file of an earlier release's name is left.
 		for _, before := range []string{name, name + ".tmp"} {
-			if err := os.WriteFile(before, []byte("old"), 0o666); err != nil {
+			if err := os.WriteFile(before, []byte("old"), 0o666); err != nil { //nolint:gosec // the test's own file
 				t.Fatal(err)
 			}
 		}

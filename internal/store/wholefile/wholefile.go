@@ -101,7 +101,7 @@ func fillNew(path string, mode fs.FileMode, fill func(*os.File) error) error {
 // matters if another process ended before the file's name was on disk, or if a user has
 // just copied the file. The error wraps fs.ErrNotExist if the file is missing.
 func Read(path string) ([]byte, error) {
-	content, err := os.ReadFile(path)
+	content, err := os.ReadFile(path) //nolint:gosec // the caller names the file
 	if err != nil {
 		return nil, err
 	}

@@ -27,11 +27,11 @@ func TestNothingIsLeft(t *testing.T) {
 
 func TestCopyDirCopiesFilesButNoLinksAndOverwritesNothing(t *testing.T) {
 	from, to := t.TempDir(), filepath.Join(t.TempDir(), "new")
-	if err := os.MkdirAll(filepath.Join(from, "a/b"), 0o755); err != nil {
+	if err := os.MkdirAll(filepath.Join(from, "a/b"), 0o755); err != nil { //nolint:gosec // the test's own directory
 		t.Fatal(err)
 	}
 	for name, text := range map[string]string{"1": "one", "a/b/2": "two"} {
-		if err := os.WriteFile(filepath.Join(from, name), []byte(text), 0o644); err != nil {
+		if err := os.WriteFile(filepath.Join(from, name), []byte(text), 0o644); err != nil { //nolint:gosec // the test's own file
 			t.Fatal(err)
 		}
 	}

@@ -136,7 +136,7 @@ func TestReportIsReadInEveryForm(t *testing.T) {
 	b64 := base64.StdEncoding.EncodeToString
 	wide := []byte{0xFF, 0xFE}
 	for _, u := range utf16.Encode([]rune(b64(report) + "\r\n")) {
-		wide = append(wide, byte(u), byte(u>>8))
+		wide = append(wide, byte(u), byte(u>>8)) //nolint:gosec // a test's numbers are small
 	}
 	var lines strings.Builder
 	for rest := hex.EncodeToString(report); rest != ""; rest = rest[min(60, len(rest)):] {

@@ -50,7 +50,7 @@ func head(t testing.TB) []*ledger.Entry {
 func FuzzEntry(f *testing.F) {
 	entries := head(f)
 	for _, e := range entries {
-		f.Add(e.PublicMaps, uint8(e.TxID.SeqNo-1))
+		f.Add(e.PublicMaps, uint8(e.TxID.SeqNo-1)) //nolint:gosec // a test's numbers are small
 	}
 	f.Fuzz(func(t *testing.T, maps []byte, at uint8) {
 		r, err := newReplay(t.Context())

@@ -75,7 +75,7 @@ func TestEveryFlippedBitIsFound(t *testing.T) {
 		for at := 0; at < len(original); at += stride {
 			changed := append([]byte{}, original...)
 			changed[at] ^= 1 << (at % 8)
-			if err := os.WriteFile(name, changed, 0o644); err != nil {
+			if err := os.WriteFile(name, changed, 0o644); err != nil { //nolint:gosec // the test's own file
 				t.Fatal(err)
 			}
 			tried++
@@ -95,7 +95,7 @@ func TestEveryFlippedBitIsFound(t *testing.T) {
 				t.Errorf("good up to %s after a flip in %s", r.Good, filepath.Base(name))
 			}
 		}
-		if err := os.WriteFile(name, original, 0o644); err != nil {
+		if err := os.WriteFile(name, original, 0o644); err != nil { //nolint:gosec // the test's own file
 			t.Fatal(err)
 		}
 	}
@@ -112,7 +112,7 @@ func TestChangedEntryIsLocated(t *testing.T) {
 	}
 	at := strings.Index(string(b), "public record 0")
 	b[at] = 'P'
-	if err := os.WriteFile(name, b, 0o644); err != nil {
+	if err := os.WriteFile(name, b, 0o644); err != nil { //nolint:gosec // the test's own file
 		t.Fatal(err)
 	}
 	r, err := Inspect(t.Context(), Options{}, dir)
@@ -211,7 +211,7 @@ func TestFilesMustFollowOneAnother(t *testing.T) {
 		if err := os.Rename(filepath.Join(dir, "ledger_1-11.committed"), filepath.Join(other, "ledger_1-11.committed")); err != nil {
 			t.Fatal(err)
 		}
-		if err := os.WriteFile(filepath.Join(dir, "notes.txt"), nil, 0o644); err != nil {
+		if err := os.WriteFile(filepath.Join(dir, "notes.txt"), nil, 0o644); err != nil { //nolint:gosec // the test's own file
 			t.Fatal(err)
 		}
 		r, err := Inspect(t.Context(), Options{}, dir, other)

@@ -93,7 +93,7 @@ func TestCheckPowerShell(t *testing.T) {
 		}
 		saved := []byte{0xFF, 0xFE}
 		for _, c := range strings.TrimSuffix(string(text), "\n") + "\r\n" {
-			saved = append(saved, byte(c), 0)
+			saved = append(saved, byte(c), 0) //nolint:gosec // a test's numbers are small
 		}
 		if err := os.WriteFile(name, saved, 0o600); err != nil {
 			t.Fatal(err)

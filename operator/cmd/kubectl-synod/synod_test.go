@@ -136,7 +136,7 @@ func TestStatusMatchesGoldenFiles(t *testing.T) {
 		}
 		want := "testdata/" + name + ".txt"
 		if *update {
-			if err := os.WriteFile(want, out.Bytes(), 0o644); err != nil {
+			if err := os.WriteFile(want, out.Bytes(), 0o644); err != nil { //nolint:gosec // the test's own file
 				t.Fatal(err)
 			}
 		}

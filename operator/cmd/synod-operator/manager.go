@@ -322,7 +322,7 @@ func findSelf(ctx context.Context, cluster kubernetes.Interface, f flags) (self,
 
 // keySecret is the name of the Secret with the keys of the operator member of all networks. Without it,
 // no operator can govern them: back it up.
-const keySecret = "synod-operator-member"
+const keySecret = "synod-operator-member" //nolint:gosec // a name, and no secret
 
 // loadOperator reads the operator's keys from their Secret. It creates the keys and the Secret at the
 // first start.
@@ -368,7 +368,7 @@ func makeKeys(dir, namespace string) (*corev1.Secret, error) {
 		return nil, err
 	}
 	for _, f := range files {
-		if s.Data[f.Name()], err = os.ReadFile(filepath.Join(dir, f.Name())); err != nil {
+		if s.Data[f.Name()], err = os.ReadFile(filepath.Join(dir, f.Name())); err != nil { //nolint:gosec // a file in the operator's own directory
 			return nil, err
 		}
 	}

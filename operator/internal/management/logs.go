@@ -129,7 +129,7 @@ func (l *logs) fetch(ctx context.Context, key string, ordinal int, c *nodeCopy, 
 			return err
 		}
 	}
-	f, err := os.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o600)
+	f, err := os.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o600) //nolint:gosec // a file in the operator's own directory
 	if err != nil {
 		return err
 	}

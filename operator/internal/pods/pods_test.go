@@ -301,7 +301,7 @@ func TestPodsMatchGoldenFiles(t *testing.T) {
 		}
 		file := filepath.Join("testdata", name+".yaml")
 		if *update {
-			if err := os.WriteFile(file, text, 0o644); err != nil {
+			if err := os.WriteFile(file, text, 0o644); err != nil { //nolint:gosec // the test's own file
 				t.Fatal(err)
 			}
 		}

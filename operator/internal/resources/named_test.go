@@ -41,7 +41,7 @@ func TestNamedStoreIsolatesNamespaces(t *testing.T) {
 	}
 	for _, key := range []string{"../money/bank-1/manifest.json", "money/bank-1/manifest.json", "/money/bank-1/manifest.json"} {
 		if r, err := shop.Get(t.Context(), key); err == nil {
-			r.Close()
+			_ = r.Close()
 			t.Errorf("another namespace reads %s", key)
 		}
 	}

@@ -69,7 +69,7 @@ func staged(t *testing.T, version string) stage.Stage {
 		"bin/synod": "bin/synod", "bin/synod-node": "bin/synod-node", "bin/synod-ledger": "bin/synod-ledger",
 		"constitutions/default": "share/constitutions/default", "LICENSE": "share/doc/LICENSE",
 	} {
-		if err := os.MkdirAll(filepath.Dir(filepath.Join(dir, to)), 0o755); err != nil {
+		if err := os.MkdirAll(filepath.Dir(filepath.Join(dir, to)), 0o755); err != nil { //nolint:gosec // the test's own directory
 			t.Fatal(err)
 		}
 		run(t, "cp", "-r", repo(t, from), filepath.Join(dir, to))
@@ -84,7 +84,7 @@ func debian(t *testing.T) string {
 	t.Helper()
 	archive := repo(t, ".cache", "release", "debian.tar")
 	if _, err := os.Stat(archive); errors.Is(err, os.ErrNotExist) {
-		if err := os.MkdirAll(filepath.Dir(archive), 0o755); err != nil {
+		if err := os.MkdirAll(filepath.Dir(archive), 0o755); err != nil { //nolint:gosec // the test's own directory
 			t.Fatal(err)
 		}
 		run(t, "apt-get", "update", "-qq") // the sources are listed from its result

@@ -159,7 +159,7 @@ type clone struct{ dir, index string }
 // git returns the output without the final line end.
 func (c clone) git(ctx context.Context, in io.Reader, args ...string) (string, error) {
 	var out, errs bytes.Buffer
-	cmd := exec.CommandContext(ctx, "git", args...)
+	cmd := exec.CommandContext(ctx, "git", args...) //nolint:gosec // a program of the build
 	cmd.Dir, cmd.Stdin, cmd.Stdout, cmd.Stderr = c.dir, in, &out, &errs
 	cmd.Env = append(os.Environ(), "GIT_INDEX_FILE="+c.index, "LC_ALL=C")
 	if err := cmd.Run(); err != nil {
@@ -308,7 +308,7 @@ func (t Tag) writeZip(ctx context.Context, w io.Writer, path string) error {
 		"objects/info/alternates": objects + "\n",
 	} {
 		name = filepath.Join(temp, ".git", filepath.FromSlash(name))
-		if err := os.MkdirAll(filepath.Dir(name), 0o755); err != nil {
+		if err := os.MkdirAll(filepath.Dir(name), 0o755); err != nil { //nolint:gosec // no secret
 			return err
 		}
 		if err := os.WriteFile(name, []byte(text), 0o600); err != nil {

@@ -27,7 +27,7 @@ func (t Tag) WriteProxy(ctx context.Context, directory, modulePath string) error
 		return err
 	}
 	dir := filepath.Join(directory, filepath.FromSlash(escaped), "@v")
-	if err := os.MkdirAll(dir, 0o755); err != nil {
+	if err := os.MkdirAll(dir, 0o755); err != nil { //nolint:gosec // no secret
 		return err
 	}
 	mod, err := t.clone.git(ctx, nil, "cat-file", "blob", t.Commit+":go.mod")
@@ -45,7 +45,7 @@ func (t Tag) WriteProxy(ctx context.Context, directory, modulePath string) error
 	if err != nil {
 		return err
 	}
-	file, err := os.Create(filepath.Join(dir, t.Name+".zip"))
+	file, err := os.Create(filepath.Join(dir, t.Name+".zip")) //nolint:gosec // a file of the build
 	if err != nil {
 		return err
 	}
@@ -57,7 +57,7 @@ func (t Tag) WriteProxy(ctx context.Context, directory, modulePath string) error
 		return err
 	}
 	list := filepath.Join(dir, "list")
-	there, err := os.ReadFile(list)
+	there, err := os.ReadFile(list) //nolint:gosec // a file of the build
 	if err != nil && !os.IsNotExist(err) {
 		return fmt.Errorf("read the versions that the directory has: %w", err)
 	}
@@ -68,7 +68,7 @@ func (t Tag) WriteProxy(ctx context.Context, directory, modulePath string) error
 		t.Name + ".info": string(info),
 		"list":           strings.Join(slices.Compact(versions), "\n") + "\n",
 	} {
-		if err := os.WriteFile(filepath.Join(dir, name), []byte(data), 0o644); err != nil {
+		if err := os.WriteFile(filepath.Join(dir, name), []byte(data), 0o644); err != nil { //nolint:gosec // no secret
 			return err
 		}
 	}

@@ -317,7 +317,7 @@ func write(name, ref string, stages []stage.Stage, images []v1.Image) error {
 	if err != nil {
 		return err
 	}
-	return os.WriteFile(name, text, 0o644)
+	return os.WriteFile(name, text, 0o644) //nolint:gosec // no secret
 }
 
 // dockerList is the list of images for versions of Docker that cannot read an index. They

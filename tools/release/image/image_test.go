@@ -28,7 +28,7 @@ func newStages(t *testing.T) []stage.Stage {
 		dir := t.TempDir()
 		for _, name := range []string{"bin/synod", "bin/synod-node", "bin/synod-ledger", "share/constitutions/default/apply.js", "share/man/man1/synod.1.gz", "share/doc/LICENSE"} {
 			path := filepath.Join(dir, filepath.FromSlash(name))
-			if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
+			if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil { //nolint:gosec // the test's own directory
 				t.Fatal(err)
 			}
 			if err := os.WriteFile(path, []byte(strings.Repeat(name+arch, 10_000)), 0o600); err != nil {

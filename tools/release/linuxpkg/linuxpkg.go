@@ -107,7 +107,7 @@ one node of a ledger that needs no application.`,
 		info.Depends = []string{"/usr/sbin/useradd"} // its package has another name in each distribution
 	}
 	name = filepath.Join(out, packager.ConventionalFileName(info))
-	f, err := os.Create(name)
+	f, err := os.Create(name) //nolint:gosec // a file of the build
 	if err != nil {
 		return "", err
 	}

@@ -28,7 +28,7 @@ func newStage(t *testing.T) stage.Stage {
 		"share/completions/powershell/synod.ps1", "share/doc/LICENSE", "README.md", "docs/reference/formats/ledger.md",
 	} {
 		path := filepath.Join(dir, filepath.FromSlash(name))
-		if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
+		if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil { //nolint:gosec // the test's own directory
 			t.Fatal(err)
 		}
 		if err := os.WriteFile(path, []byte(strings.Repeat(name, 100_000)), 0o600); err != nil {

@@ -122,7 +122,7 @@ func (d *Device) ask(request uintptr, req []byte) ([]byte, error) {
 	defer pins.Unpin()
 	pins.Pin(&req[0])
 	pins.Pin(&response[0])
-	if err := d.ioctl(request, unsafe.Pointer(arg)); err != nil {
+	if err := d.ioctl(request, unsafe.Pointer(arg)); err != nil { //nolint:gosec // the kernel's interface
 		return nil, fmt.Errorf("%w (firmware error %d, hypervisor error %d)", err, arg.firmware, arg.hypervisor)
 	}
 	switch status := binary.LittleEndian.Uint32(response); status {

@@ -20,7 +20,7 @@ func OpenDevice() (*Device, error) {
 }
 
 func openPath(path string) (*os.File, error) {
-	f, err := os.OpenFile(path, os.O_RDWR, 0)
+	f, err := os.OpenFile(path, os.O_RDWR, 0) //nolint:gosec // the caller names the file
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, fmt.Errorf("%w: %w", ErrNoDevice, err)
 	}

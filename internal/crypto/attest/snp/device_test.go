@@ -29,7 +29,7 @@ func fakeFirmware(t *testing.T, status uint32, fail error) (*Device, *[]byte) {
 		binary.LittleEndian.PutUint32(response, status)
 		switch request {
 		case requestKey:
-			asked = bytes.Clone(unsafe.Slice((*byte)(arg.req), 32))
+			asked = bytes.Clone(unsafe.Slice((*byte)(arg.req), 32)) //nolint:gosec // the kernel's interface
 			copy(response[32:], bytes.Repeat([]byte{0xab}, 32))
 		case requestReport:
 			copy(response[32+0x180:], []byte{4, 0, 0, 0, 0, 0, 0x18, 0xdb})
@@ -91,7 +91,7 @@ func launched(policy uint64, hostData byte) *Device {
 			binary.LittleEndian.PutUint64(response[32+8:], policy)
 			return nil
 		}
-		req := unsafe.Slice((*byte)(arg.req), 32)
+		req := unsafe.Slice((*byte)(arg.req), 32) //nolint:gosec // the kernel's interface
 		root := "the provider's"
 		if req[0]>>1&3 == 1 {
 			root = "the chip's"

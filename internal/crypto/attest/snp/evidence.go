@@ -44,7 +44,7 @@ func SimulateDevice(f Firmware) *Device {
 		response := status[32:]
 		switch request {
 		case requestReport:
-			asked := unsafe.Slice((*byte)(arg.req), 96)
+			asked := unsafe.Slice((*byte)(arg.req), 96) //nolint:gosec // the kernel's interface
 			report, err := f.Report([64]byte(asked[:64]))
 			if err == nil && binary.LittleEndian.Uint32(asked[64:]) < binary.LittleEndian.Uint32(report[0x30:]) {
 				binary.LittleEndian.PutUint32(status, invalidParameter)
@@ -53,7 +53,7 @@ func SimulateDevice(f Firmware) *Device {
 			copy(response, report)
 			return err
 		case requestKey:
-			key, err := f.Key([32]byte(unsafe.Slice((*byte)(arg.req), 32)))
+			key, err := f.Key([32]byte(unsafe.Slice((*byte)(arg.req), 32))) //nolint:gosec // the kernel's interface
 			copy(response, key[:])
 			return err
 		default:

@@ -144,6 +144,6 @@ func ProductOf(cpuid string) (Product, error) {
 	if err != nil {
 		return "", fmt.Errorf("%.20q is not a CPUID of 8 hexadecimal digits", cpuid)
 	}
-	r := Report{CPUFamily: uint8(eax>>8&0xf + eax>>20&0xff), CPUModel: uint8(eax>>12&0xf0 | eax>>4&0xf)}
+	r := Report{CPUFamily: uint8(eax>>8&0xf + eax>>20&0xff), CPUModel: uint8(eax>>12&0xf0 | eax>>4&0xf)} //nolint:gosec // takes single bytes of the number
 	return r.Product()
 }

@@ -105,11 +105,11 @@ func newUVMSigner(t testing.TB) uvmSigner {
 func cborHead(major byte, n int) []byte {
 	switch {
 	case n < 24:
-		return []byte{major<<5 | byte(n)}
+		return []byte{major<<5 | byte(n)} //nolint:gosec // a test's numbers are small
 	case n < 256:
 		return []byte{major<<5 | 24, byte(n)}
 	default:
-		return binary.BigEndian.AppendUint16([]byte{major<<5 | 25}, uint16(n))
+		return binary.BigEndian.AppendUint16([]byte{major<<5 | 25}, uint16(n)) //nolint:gosec // a test's numbers are small
 	}
 }
 

@@ -252,9 +252,9 @@ func (s *service) goOn(steps int) error {
 }
 
 func (s *service) write() error {
-	k, v := []byte{byte(s.w.rng.IntN(8))}, make([]byte, s.w.rng.IntN(300))
+	k, v := []byte{byte(s.w.rng.IntN(8))}, make([]byte, s.w.rng.IntN(300)) //nolint:gosec // a small number that is not negative
 	for i := range v {
-		v[i] = byte(s.w.rng.Uint32())
+		v[i] = byte(s.w.rng.Uint32()) //nolint:gosec // any byte will do
 	}
 	return s.put(0, row{"private", k, v}, row{"public:records", k, v[:len(v)/2]})
 }

@@ -54,8 +54,8 @@ func (d *dirStore) Put(ctx context.Context, key string, r io.ReaderAt, size int6
 	}
 	defer func() {
 		if err != nil {
-			f.Close()
-			os.Remove(f.Name())
+			_ = f.Close()
+			_ = os.Remove(f.Name())
 		}
 	}()
 	err = copying.NeedRoom(filepath.Dir(name), size)
@@ -98,12 +98,12 @@ func createPartial(name string) (f *os.File, err error) {
 // crash.
 func syncUpTo(dir, root string) error {
 	for {
-		f, err := os.Open(dir)
+		f, err := os.Open(dir) //nolint:gosec // a file in the server's own directories
 		if err != nil {
 			return err
 		}
 		err = f.Sync()
-		f.Close()
+		_ = f.Close()
 		if err != nil || dir == root || !strings.HasPrefix(dir, root) {
 			return err
 		}
@@ -116,7 +116,7 @@ func (d *dirStore) Get(_ context.Context, key string) (io.ReadCloser, error) {
 		return nil, err
 	}
 	name := filepath.Join(d.root, filepath.FromSlash(key))
-	f, err := os.Open(name)
+	f, err := os.Open(name) //nolint:gosec // a file in the server's own directories
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, fmt.Errorf("%s: %w", key, ErrNotFound)
 	}

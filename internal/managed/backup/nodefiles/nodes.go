@@ -157,7 +157,7 @@ func (s *Nodes) Snapshot(ctx context.Context) (found *File, err error) {
 		if err != nil {
 			return false, err
 		}
-		head.Body.Close()
+		_ = head.Body.Close()
 		if head.StatusCode != http.StatusOK || head.ContentLength <= 0 {
 			return false, fmt.Errorf("snapshot %s: status %d, %d bytes", name, head.StatusCode, head.ContentLength)
 		}

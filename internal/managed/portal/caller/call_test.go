@@ -22,7 +22,7 @@ import (
 // TestTunnelCannotReadOrChangeCalls: who carries the bytes can neither read nor change them, nor lead them to another service.
 func TestTunnelCannotReadOrChangeCalls(t *testing.T) {
 	node := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		fmt.Fprintf(w, "secret for %d", len(r.TLS.PeerCertificates))
+		fmt.Fprintf(w, "secret for %d", len(r.TLS.PeerCertificates)) //nolint:gosec // the test's own server
 	}))
 	node.TLS = &tls.Config{ClientAuth: tls.RequestClientCert}
 	node.Config.ErrorLog = slog.NewLogLogger(slog.DiscardHandler, slog.LevelInfo)
@@ -70,7 +70,7 @@ func TestTunnelCannotReadOrChangeCalls(t *testing.T) {
 				signed = true
 				return crypto.SignMessage(key, rand.Reader, message, crypto.SHA384)
 			})
-		conn.Close()
+		_ = conn.Close()
 		got := fmt.Sprint(err)
 		if err == nil {
 			got = string(resp.Body)

@@ -140,7 +140,7 @@ func (s *handOffSigner) SignDigest(digest []byte) ([]byte, error) {
 		_ = os.Remove(name + ".signature")
 	}()
 	for deadline := time.Now().Add(s.wait); time.Now().Before(deadline); time.Sleep(handOffPoll) {
-		signature, err := os.ReadFile(name + ".signature")
+		signature, err := os.ReadFile(name + ".signature") //nolint:gosec // a file in the server's own directories
 		if err == nil && len(signature) > 0 && len(signature) <= signatureMax {
 			return signature, nil
 		}

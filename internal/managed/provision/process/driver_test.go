@@ -356,7 +356,7 @@ func TestLogStaysWithinItsBound(t *testing.T) {
 		if _, err := f.WriteString(strings.Repeat(strconv.Itoa(i), 2000) + "\n"); err != nil {
 			t.Fatal(err)
 		}
-		f.Close()
+		_ = f.Close()
 		await(t, d, 0, listens)
 	}
 	for file, want := range map[string]string{name + ".1": "3", name + ".2": "2"} {

@@ -157,7 +157,7 @@ func TestProcessWithAReusedPIDIsLeftAlone(t *testing.T) {
 	if err := other.Process.Kill(); err != nil {
 		t.Error(err)
 	}
-	<-killed
+	<-killed //nolint:errcheck,gosec // the test only waits for the end
 }
 
 func TestMemoryLimitIsNamedOnlyAfterAnOOMKill(t *testing.T) {

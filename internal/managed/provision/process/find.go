@@ -42,7 +42,7 @@ type look struct {
 // read reads a file. ok is false if the file does not exist, or belongs to a process that has ended
 // or runs as another user.
 func (l *look) read(name string) (text []byte, ok bool) {
-	text, err := os.ReadFile(name)
+	text, err := os.ReadFile(name) //nolint:gosec // a file in the server's own directories
 	switch {
 	case err == nil:
 		return text, true

@@ -49,7 +49,7 @@ func (l Limits) apply(cmd *exec.Cmd, network string, ordinal int) (release func(
 		return func() {}, nil
 	}
 	dir := l.dir(network, ordinal)
-	if err := os.MkdirAll(dir, 0o755); err != nil {
+	if err := os.MkdirAll(dir, 0o755); err != nil { //nolint:gosec // a control group
 		return nil, fmt.Errorf("make control group: %w", err)
 	}
 	const period = 100_000 // microseconds, the kernel's default
@@ -61,11 +61,11 @@ func (l Limits) apply(cmd *exec.Cmd, network string, ordinal int) (release func(
 		settings["cpu.max"] = fmt.Sprintf("%d %d", int64(l.CPUs*period), period)
 	}
 	for name, value := range settings {
-		if err := os.WriteFile(filepath.Join(dir, name), []byte(value), 0o644); err != nil {
+		if err := os.WriteFile(filepath.Join(dir, name), []byte(value), 0o644); err != nil { //nolint:gosec // a control group
 			return nil, fmt.Errorf("limit %s: %w", name, err)
 		}
 	}
-	group, err := os.Open(dir)
+	group, err := os.Open(dir) //nolint:gosec // a file in the server's own directories
 	if err != nil {
 		return nil, fmt.Errorf("open control group: %w", err)
 	}

@@ -73,13 +73,13 @@ func (d *Driver) rotate(network string, ordinal int) error {
 }
 
 func (d *Driver) putAside(name string) error {
-	in, err := os.OpenFile(name, os.O_RDWR, 0)
+	in, err := os.OpenFile(name, os.O_RDWR, 0) //nolint:gosec // a file in the server's own directories
 	if err != nil {
 		return err
 	}
 	defer in.Close()
 	next := name + ".next"
-	out, err := os.OpenFile(next, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
+	out, err := os.OpenFile(next, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600) //nolint:gosec // a file in the server's own directories
 	if err != nil {
 		return err
 	}

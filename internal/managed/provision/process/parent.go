@@ -29,7 +29,7 @@ func RunParent(home string) int {
 		fmt.Fprint(server, err)
 		return 1
 	}
-	server.Close()
+	_ = server.Close()
 	_ = cmd.Wait() // only the state matters
 	if err := writeFile(filepath.Join(home, endFile), fmt.Appendln(nil, codeOf(cmd.ProcessState))); err != nil {
 		return 1 // the directory may have been removed

@@ -98,7 +98,7 @@ func (d *Driver) reserveOrdinal(dir, network string) (int, error) {
 	}
 	file := filepath.Join(dir, "next")
 	next := 0
-	text, err := os.ReadFile(file)
+	text, err := os.ReadFile(file) //nolint:gosec // a file in the server's own directories
 	switch {
 	case err == nil:
 		if next, err = strconv.Atoi(strings.TrimSpace(string(text))); err != nil || next < 0 {

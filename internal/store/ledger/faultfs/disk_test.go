@@ -28,7 +28,7 @@ func TestSyncedDataSurvivesACrash(t *testing.T) {
 			_, err = f.WriteAt([]byte("lost"), 4)
 			testkit.NoError(t, err)
 			testkit.NoError(t, d.Rename("d/a", "d/b"))
-			after := d.Reboot(model, rand.New(rand.NewPCG(seed, 1)))
+			after := d.Reboot(model, rand.New(rand.NewPCG(seed, 1))) //nolint:gosec // a seeded test
 			files := after.Files()
 			if len(files) != 1 {
 				t.Fatalf("model %d: files %v", model, files)
@@ -75,7 +75,7 @@ func TestDiskInjectsFullSyncAndCrashFaults(t *testing.T) {
 	d.Fail(nil)
 	testkit.NoError(t, f.Sync())
 	testkit.NoError(t, d.SyncDir("."))
-	if b := d.Reboot(faultfs.Ordered, rand.New(rand.NewPCG(1, 1))).Files()["a"]; len(b) != 0 {
+	if b := d.Reboot(faultfs.Ordered, rand.New(rand.NewPCG(1, 1))).Files()["a"]; len(b) != 0 { //nolint:gosec // a seeded test
 		t.Errorf("%q became durable after a failed sync", b)
 	}
 	d = faultfs.New()

@@ -33,7 +33,7 @@ func CCF(t testing.TB, dir string) (latest *secrets.Secret, stored []secrets.Sto
 		Shares     *tables.RecoveryShares      `json:"recovery_shares"`
 		Historical *tables.EncryptedPastSecret `json:"historical_encrypted_ledger_secret"`
 	}
-	text, err := os.ReadFile(filepath.Join(dir, "rows.json"))
+	text, err := os.ReadFile(filepath.Join(dir, "rows.json")) //nolint:gosec // a file of the test
 	must(err)
 	must(json.Unmarshal(text, &rows))
 	var shares *tables.RecoveryShares
@@ -45,7 +45,7 @@ func CCF(t testing.TB, dir string) (latest *secrets.Secret, stored []secrets.Sto
 			stored = append(stored, secrets.Stored{At: r.SeqNo, Row: *r.Historical})
 		}
 	}
-	text, err = os.ReadFile(filepath.Join(dir, "member0_enc_privk.pem"))
+	text, err = os.ReadFile(filepath.Join(dir, "member0_enc_privk.pem")) //nolint:gosec // a file of the test
 	must(err)
 	block, _ := pem.Decode(text)
 	key, err := x509.ParsePKCS8PrivateKey(block.Bytes)

@@ -56,13 +56,13 @@ func run(dir, out, version, registry string, at time.Time, nodes, ledgers map[st
 	if err != nil {
 		return err
 	}
-	if err := os.MkdirAll(out, 0o755); err != nil {
+	if err := os.MkdirAll(out, 0o755); err != nil { //nolint:gosec // no secret
 		return err
 	}
 	name := filepath.Join(out, "synod-"+version)
 	return errors.Join(
-		os.WriteFile(name+"-chart.tgz", packed.Bytes(), 0o644),
-		os.WriteFile(name+"-resources.yaml", kept, 0o644),
-		os.WriteFile(name+"-operator.yaml", workloads, 0o644), //nolint:gosec // a public manifest
+		os.WriteFile(name+"-chart.tgz", packed.Bytes(), 0o644), //nolint:gosec // no secret
+		os.WriteFile(name+"-resources.yaml", kept, 0o644),      //nolint:gosec // no secret
+		os.WriteFile(name+"-operator.yaml", workloads, 0o644),  //nolint:gosec // a public manifest
 	)
 }

@@ -114,7 +114,7 @@ func (b builder) binary(name string) (string, error) {
 func (b builder) link(stageName string, names ...string) (stage.Stage, error) {
 	dir := filepath.Join(b.temp, stageName)
 	s := stage.Stage{Dir: dir, OS: "linux", Arch: runtime.GOARCH, Version: b.tag, Commit: strings.Repeat("0", 40)}
-	if err := os.MkdirAll(filepath.Join(dir, "bin"), 0o755); err != nil {
+	if err := os.MkdirAll(filepath.Join(dir, "bin"), 0o755); err != nil { //nolint:gosec // no secret
 		return s, err
 	}
 	for _, name := range names {

@@ -67,8 +67,8 @@ func writePages(c *cobra.Command, dir string, date time.Time) error {
 }
 
 func write(name string, content []byte) error {
-	if err := os.MkdirAll(filepath.Dir(name), 0o755); err != nil {
+	if err := os.MkdirAll(filepath.Dir(name), 0o755); err != nil { //nolint:gosec // no secret
 		return err
 	}
-	return os.WriteFile(name, content, 0o644)
+	return os.WriteFile(name, content, 0o644) //nolint:gosec // no secret
 }

@@ -85,7 +85,7 @@ func packZip(w io.Writer, s stage.Stage, top string, files []stage.File) error {
 }
 
 func copyFile(w io.Writer, name string) error {
-	f, err := os.Open(name)
+	f, err := os.Open(name) //nolint:gosec // a file of the build
 	if err != nil {
 		return err
 	}

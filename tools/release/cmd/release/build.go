@@ -31,7 +31,7 @@ var fixed = []string{
 // keepDownloads keeps the user's settings for downloads and caches, which GOENV=off would hide.
 func keepDownloads(ctx context.Context) error {
 	names := []string{"GOPROXY", "GOSUMDB", "GOPRIVATE", "GONOPROXY", "GONOSUMDB", "GOINSECURE", "GOVCS", "GOAUTH", "GOPATH", "GOMODCACHE", "GOCACHE"}
-	out, err := exec.CommandContext(ctx, "go", append([]string{"env", "-json"}, names...)...).Output()
+	out, err := exec.CommandContext(ctx, "go", append([]string{"env", "-json"}, names...)...).Output() //nolint:gosec // a program of the build
 	if err != nil {
 		return fmt.Errorf("go env: %w", err)
 	}
@@ -58,7 +58,7 @@ type builder struct {
 
 // run runs a command in the root of the source.
 func (b *builder) run(ctx context.Context, env []string, name string, args ...string) error {
-	cmd := exec.CommandContext(ctx, name, args...)
+	cmd := exec.CommandContext(ctx, name, args...) //nolint:gosec // a program of the build
 	cmd.Env = append(append(os.Environ(), fixed...), env...)
 	cmd.Stdout, cmd.Stderr = os.Stderr, os.Stderr
 	if err := cmd.Run(); err != nil {
@@ -151,7 +151,7 @@ func (b *builder) stage(ctx context.Context, platform string) (stage.Stage, erro
 // compile builds binaries of a module into the directory bin of a stage.
 func (b *builder) compile(ctx context.Context, s stage.Stage, module string, packages ...string) error {
 	bin := filepath.Join(s.Dir, "bin")
-	if err := os.MkdirAll(bin, 0o755); err != nil {
+	if err := os.MkdirAll(bin, 0o755); err != nil { //nolint:gosec // no secret
 		return err
 	}
 	// Without -buildid=, the linker records a hash over all inputs, also those that do not change the binary.
@@ -224,7 +224,7 @@ func document(s stage.Stage) error {
 		"docs/reference/management-api.json": "docs/reference/management-api.json",
 		"LICENSE":                            "LICENSE", "share/doc/LICENSE": "LICENSE", // packages and images have the second
 	} {
-		text, err := os.ReadFile(from)
+		text, err := os.ReadFile(from) //nolint:gosec // a file of the build
 		if err != nil {
 			return err
 		}
@@ -251,7 +251,7 @@ func copyTree(from, to string, change func(name string, text []byte) (string, []
 		if err != nil || entry.IsDir() {
 			return err
 		}
-		text, err := os.ReadFile(filepath.Join(from, filepath.FromSlash(name)))
+		text, err := os.ReadFile(filepath.Join(from, filepath.FromSlash(name))) //nolint:gosec // a file of the build
 		if err != nil {
 			return err
 		}
@@ -263,10 +263,10 @@ func copyTree(from, to string, change func(name string, text []byte) (string, []
 }
 
 func write(name string, content []byte) error {
-	if err := os.MkdirAll(filepath.Dir(name), 0o755); err != nil {
+	if err := os.MkdirAll(filepath.Dir(name), 0o755); err != nil { //nolint:gosec // no secret
 		return err
 	}
-	return os.WriteFile(name, content, 0o644)
+	return os.WriteFile(name, content, 0o644) //nolint:gosec // no secret
 }
 
 func compress(text []byte) ([]byte, error) {

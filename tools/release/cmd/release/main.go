@@ -102,7 +102,7 @@ func run(ctx context.Context, o options) error {
 		tag = made.Name
 	}
 	dist := filepath.Join(temp, "dist")
-	if err := os.Mkdir(dist, 0o755); err != nil {
+	if err := os.Mkdir(dist, 0o755); err != nil { //nolint:gosec // no secret
 		return err
 	}
 	var stages []stage.Stage
@@ -191,7 +191,7 @@ func replaceable(out string) error {
 		return err
 	}
 	own := map[string]bool{sumsName: true, sumsName + ".sig": true}
-	sums, err := os.ReadFile(filepath.Join(out, sumsName))
+	sums, err := os.ReadFile(filepath.Join(out, sumsName)) //nolint:gosec // a file of the build
 	if err != nil && !errors.Is(err, os.ErrNotExist) {
 		return err
 	}
@@ -211,7 +211,7 @@ func replaceable(out string) error {
 // replace puts a finished release in the place of an earlier one. The directory stays: it may be
 // the mount of a container. The sums come first, so that replaceable knows an unfinished copy.
 func replace(out, dist string) error {
-	if err := os.MkdirAll(out, 0o755); err != nil {
+	if err := os.MkdirAll(out, 0o755); err != nil { //nolint:gosec // no secret
 		return err
 	}
 	entries, err := os.ReadDir(out)

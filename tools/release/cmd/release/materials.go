@@ -109,7 +109,7 @@ func readMaterials(ctx context.Context, s stage.Stage, file string) ([]material,
 		}
 		all = append(all, material{purl: "pkg:golang/" + m.Path + "@" + m.Version, name: m.Path, version: m.Version, hash: hash, dir: dirs[m.Path]})
 	}
-	list := exec.CommandContext(ctx, "go", "-C", module, "list", "-deps", "-f", "{{.ImportPath}}", info.Path)
+	list := exec.CommandContext(ctx, "go", "-C", module, "list", "-deps", "-f", "{{.ImportPath}}", info.Path) //nolint:gosec // a program of the build
 	list.Env = append(os.Environ(), "GOOS="+s.OS, "GOARCH="+s.Arch)
 	packages, err := outputOf(list)
 	if err != nil {
@@ -195,7 +195,7 @@ func licenseFiles(dir string) map[string][]byte {
 	entries, _ := os.ReadDir(dir) // some packages have none
 	for _, e := range entries {
 		if e.Type().IsRegular() && licenseName.MatchString(e.Name()) {
-			if text, err := os.ReadFile(filepath.Join(dir, e.Name())); err == nil {
+			if text, err := os.ReadFile(filepath.Join(dir, e.Name())); err == nil { //nolint:gosec // a file of the build
 				files[e.Name()] = text
 			}
 		}

@@ -47,7 +47,7 @@ func sources(t *testing.T) (clone, archive string) {
 	clone, archive = filepath.Join(t.TempDir(), "clone"), filepath.Join(t.TempDir(), "a", "longer", "path")
 	command(t, root, "git", "clone", "-q", "--shared", "--no-tags", "--no-checkout", root, clone)
 	command(t, clone, "git", "checkout", "-q", commit)
-	if err := os.MkdirAll(archive, 0o755); err != nil {
+	if err := os.MkdirAll(archive, 0o755); err != nil { //nolint:gosec // the test's own directory
 		t.Fatal(err)
 	}
 	command(t, root, "git", "archive", "-o", archive+".tar", commit)
@@ -195,7 +195,7 @@ func useSandbox(t *testing.T, synod, home, policy, kind string) {
 	}
 	ended := make(chan error, 1)
 	go func() { ended <- cmd.Wait() }()
-	t.Cleanup(func() { <-ended }) // the test's context has ended by then
+	t.Cleanup(func() { <-ended }) //nolint:errcheck // the test's context has ended by then
 	var info struct {
 		URL         string
 		ServiceCert string `json:"service_cert"`

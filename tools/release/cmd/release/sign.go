@@ -25,7 +25,7 @@ type signer struct{ key *ecdsa.PrivateKey }
 
 // readSigner reads a key as PEM: PKCS #8, SEC 1, or cosign's own encrypted format.
 func readSigner(name, password string) (*signer, error) {
-	text, err := os.ReadFile(name)
+	text, err := os.ReadFile(name) //nolint:gosec // a file of the build
 	if err != nil {
 		return nil, err
 	}

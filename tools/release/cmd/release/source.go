@@ -88,7 +88,7 @@ func (s *source) readTools(ctx context.Context) (err error) {
 }
 
 func output(ctx context.Context, name string, args ...string) (string, error) {
-	return outputOf(exec.CommandContext(ctx, name, args...))
+	return outputOf(exec.CommandContext(ctx, name, args...)) //nolint:gosec // a program of the build
 }
 
 func outputOf(cmd *exec.Cmd) (string, error) {

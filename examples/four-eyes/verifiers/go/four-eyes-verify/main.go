@@ -51,7 +51,7 @@ func option(name, usage string) *string {
 }
 
 func run(name, certName, system, change, used string) error {
-	cert, err := os.ReadFile(certName)
+	cert, err := os.ReadFile(certName) //nolint:gosec // a file that the user has named
 	if err != nil {
 		return err
 	}
@@ -59,7 +59,7 @@ func run(name, certName, system, change, used string) error {
 	if err != nil {
 		return err
 	}
-	f, err := os.Open(name)
+	f, err := os.Open(name) //nolint:gosec // a file that the user has named
 	if err != nil {
 		return err
 	}
