@@ -80,6 +80,10 @@ linters:
       - path: _test\.go
         linters: [gosec]
         text: ^G(101|204|304|702|703)
+      # Names of tables are no secrets, and the reference is made from their comments.
+      - path: ^internal/store/tables/names\.go
+        linters: [gosec]
+        text: ^G101
       # These are commands or print for people.
       - path: ^(cmd|examples|tools|internal/cli|internal/lab/bench|e2e/azure/go)/
         linters: [forbidigo]

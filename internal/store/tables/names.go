@@ -79,8 +79,8 @@ const (
 	COSESignatures         = "public:ccf.internal.cose_signatures"                       // unit → Bytes json; latest signature of the Merkle root by the service, a COSE_Sign1 message
 	Tree                   = "public:ccf.internal.tree"                                  // unit → serialised Merkle tree raw; Merkle tree at the latest signature
 	Snapshots              = "public:ccf.internal.snapshot_evidence"                     // unit → SnapshotEvidence json; digest of the latest snapshot
-	EncryptedLedgerSecrets = "public:ccf.internal.encrypted_ledger_secrets"              //nolint:gosec // unit → LedgerSecretsForNodes json; ledger secrets, encrypted for each node
-	HistoricalLedgerSecret = "public:ccf.internal.historical_encrypted_ledger_secret"    //nolint:gosec // unit → EncryptedPastSecret json; previous ledger secret, encrypted with its successor
+	EncryptedLedgerSecrets = "public:ccf.internal.encrypted_ledger_secrets"              // unit → LedgerSecretsForNodes json; ledger secrets, encrypted for each node
+	HistoricalLedgerSecret = "public:ccf.internal.historical_encrypted_ledger_secret"    // unit → EncryptedPastSecret json; previous ledger secret, encrypted with its successor
 	Shares                 = "public:ccf.internal.recovery_shares"                       // unit → RecoveryShares json; recovery shares, encrypted for each member
 	SubmittedShares        = "public:ccf.internal.encrypted_submitted_shares"            // member ID raw → Bytes json; recovery shares that members submitted; tag, IV and ciphertext
 	ServiceEndorsement     = "public:ccf.internal.previous_service_identity_endorsement" // unit → COSEEndorsement json; endorsement of the previous service identity by the current one
