@@ -165,8 +165,15 @@ func (l *Ledger) Import(ctx context.Context, files []ImportFile, o ImportOptions
 
 // isRotated reports whether the program has left a file of its log, and has written to one of the later files.
 // A later file that is empty does not show that. Nor does one that begins with the whole file, which may be a half-made copy of it.
+// Nor does one that is older or compressed: app.log* names the file that grows first.
 func isRotated(file ImportFile, later []ImportFile) bool {
-	return slices.ContainsFunc(later, func(next ImportFile) bool { return next.Text.Size() > 0 && !beginsWith(next.Text, file.Text) })
+	return slices.ContainsFunc(later, func(next ImportFile) bool {
+		if next.Text.Size() == 0 || next.Modified.Before(file.Modified) {
+			return false
+		}
+		_, compressed, err := logfile.Unpack(io.NewSectionReader(next.Text, 0, next.Text.Size()))
+		return err == nil && !compressed && !beginsWith(next.Text, file.Text)
+	})
 }
 
 // beginsWith leaves an error to the next reading of the files, and then reports true.

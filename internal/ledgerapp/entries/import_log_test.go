@@ -308,3 +308,28 @@ func TestHalfMadeCopyOfALogGivesNoPartOfALine(t *testing.T) {
 		t.Errorf("got %q and %v", got, err)
 	}
 }
+
+func TestFileThatGrowsGivesNoPartOfALineIfItIsNamedFirst(t *testing.T) {
+	ann := newMockLedger(t).user("ann")
+	written := time.Unix(1e9, 0)
+	var packed bytes.Buffer
+	w := gzip.NewWriter(&packed)
+	testkit.Must(w.Write([]byte("a\nb\n")))
+	testkit.NoError(t, w.Close())
+	for _, rotated := range []ImportFile{
+		fileWith("log.1", []byte("a\nb\n"), written.Add(-time.Hour)),
+		fileWith("log.1.gz", packed.Bytes(), written.Add(time.Second)),
+	} {
+		for _, o := range []ImportOptions{{Overlap: OverlapKeep}, {Source: "log"}} {
+			u := ann.in(rotated.Name + o.Source)
+			var err error
+			for _, text := range []string{"c\nd\ne", "c\nd\nef\n"} {
+				err = errors.Join(err, u.run(o, 0, fileWith("log", []byte(text), written), rotated))
+			}
+			got, _ := u.stored()
+			if err != nil || strings.Join(got, " ") != "c d a b ef" {
+				t.Errorf("%s: got %q and %v, want each line once", u.collection, got, err)
+			}
+		}
+	}
+}
