@@ -158,8 +158,11 @@ func (r *resumption) checkCutLine(ctx context.Context, s sourceEntry, most int) 
 			source, err = r.knownFile(ctx, sourceName(f.Source, cut))
 		}
 		if source.state == cut.after {
-			return hint.Add(fmt.Errorf("an earlier run has imported only the start of line %d, at which the file ended then", s.line),
-				"put the lines from there on into a new file, and import a file that grows with --overlap keep. If this is another file, pass --overlap append")
+			advice := "put the lines from there on into a new file, and import a file that grows with --overlap keep. If this is another file, pass --overlap append"
+			if f.Overlap == OverlapKeep {
+				advice = "leave this file out from now on, and import its lines from there on with another --source. Name only the files of one log in a command"
+			}
+			return hint.Add(fmt.Errorf("an earlier run has imported only the start of line %d, at which the file ended then", s.line), advice)
 		}
 	}
 	return err

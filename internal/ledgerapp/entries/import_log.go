@@ -3,6 +3,7 @@ package entries
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"strconv"
 
@@ -280,7 +281,11 @@ func (l *Ledger) placeFiles(ctx context.Context, all []*importFile, o *ImportOpt
 			source = g.stray(f, way, taken)
 		}
 		if source.name == "" {
+			err = g.checkCutLines(ctx, f, files)
 			source = g.nextFile()
+		}
+		if err != nil {
+			return nil, fmt.Errorf("%s: %w", f.name, err)
 		}
 		taken[source.name] = true
 		im := &importer{Ledger: l, source: source.name, committed: source.state}
@@ -290,6 +295,34 @@ func (l *Ledger) placeFiles(ctx context.Context, all []*importFile, o *ImportOpt
 		}
 	}
 	return places, nil
+}
+
+// checkCutLines refuses a rotated file that seems new only because the program has ended its last line after a run
+// took that line for whole. A source of one line is no sign: the lines of two files can be 1 and 10.
+func (g *rotatedLog) checkCutLines(ctx context.Context, f *namedFile, files []*namedFile) error {
+	if f == files[len(files)-1] {
+		return nil
+	}
+	for _, source := range g.newest[max(0, len(g.newest)-len(files)):] {
+		continued := slices.ContainsFunc(files, func(other *namedFile) bool { return other.continues(source) })
+		if continued || source.state.Sequence < 2 || source.state.Sequence > f.end.Sequence {
+			continue
+		}
+		last, err := f.readAs(ctx, 0, source.state)
+		if err != nil {
+			return err
+		}
+		im, err := g.openSource(ctx, source.name)
+		if err != nil {
+			return err
+		}
+		r := &resumption{importer: im, file: f.importFile}
+		err = r.checkCutLine(ctx, last, f.Lookback)
+		if err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // warnOfEqualLines looks for the new lines in the ledger: a new file may be a copy, and an import without OverlapKeep may

@@ -333,3 +333,19 @@ func TestFileThatGrowsGivesNoPartOfALineIfItIsNamedFirst(t *testing.T) {
 		}
 	}
 }
+
+func TestRotatedFileIsNotStoredAgainIfItsLastLineGoesOn(t *testing.T) {
+	u := newMockLedger(t).user("ann").in("c")
+	o := ImportOptions{Overlap: OverlapKeep}
+	file := func(text string) ImportFile { return fileWith("log", []byte(text), time.Time{}) }
+	testkit.NoError(t, u.run(o, 0, file("a\nb"), file("x\ny\n")))
+	err := u.run(o, 0, file("a\nbc\n"), file("x\ny\nz\n"))
+	if !strings.Contains(fmt.Sprint(err), "only the start of line 2") {
+		t.Errorf("got %v, want a refusal", err)
+	}
+	testkit.NoError(t, u.run(o, 0, file("x\ny\nz\n")))
+	got, _ := u.stored()
+	if strings.Join(got, " ") != "a b x y z" {
+		t.Errorf("got %q, want no line twice", got)
+	}
+}
