@@ -255,7 +255,7 @@ func (r *resumption) commitRest(ctx context.Context) error {
 		progress.Report(ctx, progress.Status{Step: "importing", Done: done, Total: total, Left: left, Entries: true})
 		done += int64(len(entries))
 		at = chain(at, entries)
-		return r.commit(ctx, entries, r.file.Packed)
+		return r.commit(ctx, &r.file.input, entries)
 	})
 	if err == nil && r.committed != at {
 		err = shortened(at.Sequence, r.committed)

@@ -58,10 +58,11 @@ func (im *importer) refresh(ctx context.Context) error {
 }
 
 // commit returns when the source has all these entries, or more. In that case, a later batch compares the digests.
-func (im *importer) commit(ctx context.Context, entries []sourceEntry, packed bool) error {
+func (im *importer) commit(ctx context.Context, in *input, entries []sourceEntry) error {
 	first := entries[0].before.Sequence
 	failed := false
 	stalls := 0
+	var refused *sourceEntry // the first of the last attempt that was not the source's next one
 	for {
 		was := im.committed
 		if was.Sequence < first || stalls == stallsMax {
@@ -71,20 +72,34 @@ func (im *importer) commit(ctx context.Context, entries []sourceEntry, packed bo
 		if done > 0 && done <= uint64(len(entries)) && entries[done-1].after != was {
 			return changed(entries[done-1].line, was)
 		}
+		if refused != nil && refused.after.Sequence <= was.Sequence {
+			err := im.checkOvertaken(ctx, in, *refused)
+			if err != nil {
+				return err
+			}
+		}
 		if done >= uint64(len(entries)) {
 			return nil
 		}
-		requests := im.requests(entries[done:], packed)
+		refused = nil
+		requests, starts := im.requests(entries[done:], in.Packed)
 		if failed {
 			// A pipeline fails at an election just as at a refused entry. A single call outlasts an
 			// election, so its error is final. CodeSequence only means that the source has moved meanwhile.
-			if _, err := im.Call(ctx, requests[0]); err != nil && refusal(err).Code != wire.CodeSequence {
+			_, err := im.Call(ctx, requests[0])
+			if err != nil && refusal(err).Code != wire.CodeSequence {
 				return LineError{entries[done].line, err}
 			}
-			requests = requests[1:]
+			if err != nil {
+				refused = starts[0]
+			}
+			requests, starts = requests[1:], starts[1:]
 		}
-		_, err := im.Client().Pipeline(ctx, requests)
+		taken, err := im.Client().Pipeline(ctx, requests)
 		failed = err != nil
+		if refused == nil && failed && refusal(err).Code == wire.CodeSequence {
+			refused = starts[taken]
+		}
 		if err := im.refresh(ctx); err != nil {
 			return err
 		}
@@ -95,7 +110,8 @@ func (im *importer) commit(ctx context.Context, entries []sourceEntry, packed bo
 	}
 }
 
-func (im *importer) requests(entries []sourceEntry, packed bool) (requests []client.Request) {
+// requests returns the requests that write entries, and the first entry of each.
+func (im *importer) requests(entries []sourceEntry, packed bool) (requests []client.Request, starts []*sourceEntry) {
 	for len(entries) > 0 {
 		first := entries[0]
 		query := url.Values{"source": {im.source}, "sequence": {strconv.FormatUint(first.after.Sequence, 10)}}
@@ -112,9 +128,10 @@ func (im *importer) requests(entries []sourceEntry, packed bool) (requests []cli
 			first.Contents = string(pack.Contents())
 		}
 		requests = append(requests, appendRequest(first.Entry, query))
+		starts = append(starts, &entries[0])
 		entries = entries[max(1, pack.Len()):]
 	}
-	return requests
+	return requests, starts
 }
 
 // packOf packs as many of the first entries as fit, and have one collection and the same tags.

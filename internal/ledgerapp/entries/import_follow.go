@@ -134,7 +134,7 @@ func (f *follower) take(ctx context.Context, batch []logfile.Record, entries []s
 		return err
 	}
 	f.at = chain(f.at, entries)
-	if err := f.commit(ctx, entries, f.Packed); err != nil {
+	if err := f.commit(ctx, &f.input, entries); err != nil {
 		return err
 	}
 	f.written += uint64(len(entries))

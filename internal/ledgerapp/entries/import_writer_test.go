@@ -64,3 +64,19 @@ func TestOwnEqualLineDoesNotHideAnotherUser(t *testing.T) {
 		t.Errorf("got %v, want a refusal", err)
 	}
 }
+
+func TestLinesThatAnotherUserWritesMeanwhileAreNotTakenForOwn(t *testing.T) {
+	const text = "who,paid\nann,5\nbob,7\n"
+	for _, own := range []string{text, text + "cy,9\n"} {
+		for _, first := range []string{"ann", "bob"} {
+			m := newMockLedger(t)
+			other, bob := m.user(first).in("c"), m.user("bob").in("c")
+			// The preview comes after all checks, and before the first write.
+			meanwhile := func(string, []string) error { return other.importText(ImportOptions{Format: FormatCSV}, text) }
+			err := bob.importText(ImportOptions{Format: FormatCSV, Preview: meanwhile}, own)
+			if (first == "bob" && err != nil) || (first == "ann" && !strings.Contains(fmt.Sprint(err), "from another user")) {
+				t.Errorf("%q after %s: got %v, want a refusal only after another user", own, first, err)
+			}
+		}
+	}
+}
