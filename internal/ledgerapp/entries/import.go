@@ -38,6 +38,10 @@ type ImportOptions struct {
 	// Preview gets the first entries of a table before its first import writes them. An error ends the import. It may be nil.
 	Preview func(name string, contents []string) error
 
+	// Set by Import: the last line of each file, and whether a search has found that the caller has written it.
+	// So one search serves all files of which the ledger has recorded no writer.
+	ownEnds map[fingerprint]bool
+
 	// Set by Follow:
 	following, skipsByDefault bool
 }
@@ -125,12 +129,14 @@ type ImportFile struct {
 // committed. Entries cannot be deleted, so it checks the lines of all files before it writes any.
 func (l *Ledger) Import(ctx context.Context, files []ImportFile, o ImportOptions, done func(Imported) error) error {
 	checked := make([]*importFile, len(files))
+	o.ownEnds = map[fingerprint]bool{}
 	for i, file := range files {
 		checked[i] = newImportFile(file, &o)
 		checked[i].rotated = o.grows() && isRotated(file, files[i+1:])
 		if err := checked[i].validate(ctx); err != nil {
 			return fmt.Errorf("nothing was imported: %s: %w", file.Name, err)
 		}
+		o.ownEnds[fingerprintOf(checked[i].last.Entry)] = false
 	}
 	var places map[*importFile]*resumption
 	if o.Overlap == OverlapKeep {

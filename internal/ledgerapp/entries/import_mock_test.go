@@ -10,6 +10,7 @@ import (
 	"maps"
 	"net/http"
 	"net/http/httptest"
+	"net/url"
 	"slices"
 	"strconv"
 	"strings"
@@ -36,6 +37,7 @@ type mockLedger struct {
 	writers    map[string]string // of the sources. If it is nil, the ledger is of 0.6.0
 	beforeKill int               // the number of entries after which kill is called
 	kill       func()
+	listed     int // the entries of all pages so far
 }
 
 func newMockLedger(t *testing.T) *mockLedger {
@@ -65,9 +67,7 @@ func (m *mockLedger) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 			http.Error(w, `{"error":{"code":"InvalidTransactionId","message":"It is not a transaction ID."}}`, http.StatusBadRequest)
 			return
 		}
-		page := slices.DeleteFunc(slices.Clone(m.entries), func(e wire.Entry) bool { return e.CollectionID != r.URL.Query().Get("collectionId") })
-		slices.Reverse(page)
-		body = wire.Page{Entries: page}
+		body = m.page(r.URL.Query())
 	case "POST /app/transactions":
 		m.write(w, r, user)
 		return
@@ -80,6 +80,25 @@ func (m *mockLedger) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	m.service.ServeHTTP(read, r)
 	maps.Copy(w.Header(), read.Header())
 	_, _ = w.Write(jsonLine(body)) // the importer reports a failure
+}
+
+// page returns entries of a collection, the newest first.
+func (m *mockLedger) page(query url.Values) (page wire.Page) {
+	end, err := strconv.Atoi(query.Get("end"))
+	if err != nil {
+		end = len(m.entries)
+	}
+	for ; end > 0 && len(page.Entries) < wire.PageMax; end-- {
+		if m.entries[end-1].CollectionID == query.Get("collectionId") {
+			page.Entries = append(page.Entries, m.entries[end-1])
+		}
+	}
+	if end > 0 {
+		query.Set("end", strconv.Itoa(end))
+		page.NextLink = path("transactions", query)
+	}
+	m.listed += len(page.Entries)
+	return page
 }
 
 func (m *mockLedger) write(w http.ResponseWriter, r *http.Request, user string) {
@@ -115,6 +134,17 @@ func (m *mockLedger) tick() time.Time {
 	defer m.mu.Unlock()
 	m.now = m.now.Add(time.Minute)
 	return m.now
+}
+
+// listedBy returns the number of entries that do reads.
+func (m *mockLedger) listedBy(do func()) int {
+	m.mu.Lock()
+	m.listed = 0
+	m.mu.Unlock()
+	do()
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return m.listed
 }
 
 // mockUser imports into one collection.

@@ -23,8 +23,16 @@ func (l *Ledger) ownIDs() []string {
 // searchWriter returns a user who has written a line, or nothing if the caller has. It reports whether it has found the line.
 func (im *importer) searchWriter(ctx context.Context, in *input, line wire.Entry) (writer string, found bool, _ error) {
 	want := fingerprintOf(line)
+	if in.ownEnds[want] {
+		return "", true, nil
+	}
 	err := im.newestLines(ctx, line.CollectionID, in.wholeSearch(), func(e wire.Entry, _ int) bool {
-		if fingerprintOf(e) == want {
+		got := fingerprintOf(e)
+		_, isEnd := in.ownEnds[got]
+		if isEnd && im.isOwn(e.Writer) {
+			in.ownEnds[got] = true
+		}
+		if got == want {
 			writer, found = e.Writer, true
 		}
 		return !found || !im.isOwn(writer)

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"synod/internal/base/hint"
 	"synod/internal/lab/testkit"
@@ -78,5 +79,22 @@ func TestLinesThatAnotherUserWritesMeanwhileAreNotTakenForOwn(t *testing.T) {
 				t.Errorf("%q after %s: got %v, want a refusal only after another user", own, first, err)
 			}
 		}
+	}
+}
+
+func TestOneSearchFindsTheWriterOfAllFilesOfAnEarlierRelease(t *testing.T) {
+	const count = 20
+	m := newMockLedger(t)
+	m.writers = nil
+	u := m.user("ann").in("c")
+	var files []ImportFile
+	for i := range count {
+		files = append(files, fileWith(fmt.Sprint("log.", i), fmt.Appendln(nil, "day", i), time.Time{}))
+	}
+	run := func() { testkit.NoError(t, u.run(ImportOptions{Source: "log", Overlap: OverlapKeep}, 0, files...)) }
+	run()
+	listed := m.listedBy(run)
+	if listed > count {
+		t.Errorf("a run without new lines has read %d entries, want at most the collection's %d", listed, count)
 	}
 }
