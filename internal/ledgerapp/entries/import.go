@@ -150,8 +150,9 @@ func (l *Ledger) Import(ctx context.Context, files []ImportFile, o ImportOptions
 	for _, f := range checked {
 		r := places[f]
 		if r == nil {
-			r = &resumption{importer: &importer{Ledger: l}, file: f, before: before}
+			r = &resumption{importer: &importer{Ledger: l}, file: f}
 		}
+		r.before = before
 		result, err := r.run(ctx)
 		if err != nil {
 			return fmt.Errorf("%s: %w", f.name, err)
@@ -216,7 +217,7 @@ func (r *resumption) run(ctx context.Context) (Imported, error) {
 	}
 	base := r.committed.Sequence
 	if err == nil && !r.done() && base == 0 {
-		err = r.checkOtherReading(ctx, r.source, &f.input, f.allRecords(ctx))
+		err = r.checkOtherReading(ctx, r.source, &f.input, f.allRecords(ctx), r.logEnd())
 	}
 	if err == nil && !r.done() {
 		err = r.commitRest(ctx)

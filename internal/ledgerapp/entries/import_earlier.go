@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"iter"
+	"slices"
 	"strings"
 
 	"synod/internal/base/hint"
@@ -85,8 +86,9 @@ func (in *input) disputedRows(records iter.Seq2[logfile.Record, error]) (*disput
 }
 
 // checkOtherReading searches the collection before the first entry of a source is written. Any table can have been
-// read with other names or another separator.
-func (l *Ledger) checkOtherReading(ctx context.Context, source string, in *input, records iter.Seq2[logfile.Record, error]) error {
+// read with other names or another separator. since is a line that is older than the input, or zero. Beyond the usual
+// lookback, the search ends there.
+func (l *Ledger) checkOtherReading(ctx context.Context, source string, in *input, records iter.Seq2[logfile.Record, error], since fingerprint) error {
 	if in.Format != FormatCSV && !in.converted {
 		return nil
 	}
@@ -96,9 +98,9 @@ func (l *Ledger) checkOtherReading(ctx context.Context, source string, in *input
 	}
 	var d *disputedRows
 	var failed error
-	hasEmpty := false
+	hasEmpty, older := false, false
 	has := map[fingerprint]bool{}
-	err = im.newestLines(ctx, in.onlyCollection(), in.wholeSearch(), func(e wire.Entry, _ int) bool {
+	err = im.newestLines(ctx, in.onlyCollection(), in.wholeSearch(), func(e wire.Entry, place int) bool {
 		if d == nil { // most collections of a first import are empty
 			d, failed = in.disputedRows(records)
 		}
@@ -112,7 +114,8 @@ func (l *Ledger) checkOtherReading(ctx context.Context, source string, in *input
 		case d.empty && len(values) > 1 && strings.Trim(values, ",") == "":
 			hasEmpty = true
 		}
-		return failed == nil
+		older = older || (exact == since && !d.entries[exact])
+		return failed == nil && (!older || -place < in.Lookback)
 	})
 	switch {
 	case err != nil || failed != nil || d == nil:
@@ -123,6 +126,16 @@ func (l *Ledger) checkOtherReading(ctx context.Context, source string, in *input
 		return otherReading(fmt.Sprintf("the ledger has the lines around line %d, which a run without --encoding sets aside", d.convertedLine))
 	}
 	return nil
+}
+
+// logEnd returns the last line that the ledger had of the log's earlier files before this run, or zero. The file is newer.
+func (r *resumption) logEnd() fingerprint {
+	for _, earlier := range slices.Backward(r.before) {
+		if r.file.grows() && earlier.known > 0 {
+			return fingerprintOf(earlier.last.Entry)
+		}
+	}
+	return 0
 }
 
 func otherReading(sign string) error {

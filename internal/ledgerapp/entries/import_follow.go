@@ -125,7 +125,7 @@ func (f *follower) take(ctx context.Context, batch []logfile.Record, entries []s
 		return err
 	}
 	if f.at.Sequence == 0 && f.Overlap != OverlapKeep {
-		err = f.checkOtherReading(ctx, f.source, &f.input, withoutErrors(batch))
+		err = f.checkOtherReading(ctx, f.source, &f.input, withoutErrors(batch), 0)
 	}
 	if err == nil {
 		err = f.preview(f.at, entries)

@@ -15,6 +15,7 @@ import (
 	"synod/internal/lab/testkit"
 	"synod/internal/lab/testkit/tier"
 	"synod/internal/ledgerapp/entries/logfile"
+	"synod/internal/ledgerapp/wire"
 )
 
 // seededTable is a file of CSV that only one reading fits.
@@ -219,6 +220,35 @@ func TestTableIsNotStoredAgainWithOtherOptions(t *testing.T) {
 					t.Errorf("%s: got %q and %v, want a refusal", u.collection, got, err)
 				}
 			}
+		}
+	}
+}
+
+func TestNextTableOfALogIsSearchedOnlyBackToTheLastOne(t *testing.T) {
+	const old = 5 * wire.PageMax
+	for _, o := range []ImportOptions{{Overlap: OverlapKeep}, {Source: "log"}} {
+		m := newMockLedger(t)
+		m.entries = slices.Repeat([]wire.Entry{{CollectionID: "c", Contents: "x"}}, old)
+		u := m.user("ann").in("c")
+		o = u.options(o)
+		o.Format, o.Lookback = FormatCSV, 1
+		run := func(rows ...string) error {
+			var files []ImportFile
+			for _, row := range rows {
+				files = append(files, fileWith(row, []byte("who,paid\n"+row+"\n"), time.Time{}))
+			}
+			return u.ledger.Import(t.Context(), files, o, func(Imported) error { return nil })
+		}
+		testkit.NoError(t, run("ann,5"))
+		listed := m.listedBy(func() { testkit.NoError(t, run("ann,5", "bob,7")) })
+		if listed >= old {
+			t.Errorf("source %q: a rotation has read %d entries, want fewer than the collection's %d", o.Source, listed, old)
+		}
+
+		testkit.NoError(t, u.importText(ImportOptions{Format: FormatJSONLines}, `{"a":"cy","b":"9"}`+"\n1\n2\n3\n"))
+		err := run("ann,5", "bob,7", "cy,9")
+		if !strings.Contains(fmt.Sprint(err), "may have imported it already") {
+			t.Errorf("source %q: got %v, want a refusal of the row that has other names", o.Source, err)
 		}
 	}
 }
