@@ -87,7 +87,7 @@ func backupVerifyByServer(c *cell) {
 func backupTest(c *cell) {
 	r := c.once("backup", "test", "bank", c.putBackup(c.store()))
 	c.claimWhole()
-	c.claimAll("entries", `(\d+) entries verified`, r.stdout)
+	c.claimAll("entries", `(\d+) transactions verified`, r.stdout)
 	c.claimAll("signature", `verified up to (\d+\.\d+)`, r.stdout)
 }
 
