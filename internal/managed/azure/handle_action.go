@@ -150,7 +150,7 @@ func (s *Server) replaceNode(c *call, n model.Network) error {
 				"Node %d has the only copy of some transactions, and the other nodes have failed to fetch them. Mend the cause in their logs first. "+
 					"To retire the node anyway, set force (synod network nodes replace --force). Its files are kept.", ordinal)
 		}
-		return s.startAction(c, n, model.KindReplace, model.ReplaceInput{Ordinal: ordinal})
+		return s.startAction(c, n, model.KindReplace, model.ReplaceInput{Ordinal: ordinal, Force: in.Force})
 	}
 	return errorf(http.StatusNotFound, CodeNotFound, "ordinal", "The network %q has no running node %.20q.", n.ID.Name, c.params["ordinal"])
 }

@@ -93,6 +93,11 @@ func TestNodeWithTheOnlyCopyIsReplacedOnlyByForce(t *testing.T) {
 			}
 			testkit.NoError(t, s.Store.PutStatus(t.Context(), n.ID, n.Status))
 			s.want(t, c.want, "POST", base+"/bank/nodes/0/replace"+ownQuery, c.body)
+			for _, op := range testkit.Must(s.Store.RunningOperationsOf(t.Context(), n.ID)) {
+				if strings.Contains(string(op.Input), `"force":true`) != (c.body != "") {
+					t.Errorf("got the input %s for the request %q", op.Input, c.body)
+				}
+			}
 		})
 	}
 }

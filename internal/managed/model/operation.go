@@ -199,6 +199,8 @@ type UpgradeInput struct {
 // ReplaceInput is the Input of KindReplace.
 type ReplaceInput struct {
 	Ordinal int `json:"ordinal"`
+	// Force retires the node even if it has the only copy of some transactions.
+	Force bool `json:"force,omitempty"`
 }
 
 // MessageResult is the Result of KindBackup, KindRestore and KindDelete, in the form that Azure's clients

@@ -48,6 +48,7 @@ type fakeDriver struct {
 	next    int
 	nodes   []driver.Node
 	removed []string
+	spared  []int             // the nodes whose marks were removed
 	genesis driver.Genesis    // of the last node that was started
 	stopped func(ordinal int) // called once a node was removed
 }
@@ -78,9 +79,12 @@ func (d *fakeDriver) Start(_ context.Context, spec driver.NodeSpec) (driver.Node
 	return n, nil
 }
 
-func (d *fakeDriver) RequestReplacement(context.Context, string, int, bool) error {
+func (d *fakeDriver) RequestReplacement(_ context.Context, _ string, ordinal int, wanted bool) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
+	if !wanted {
+		d.spared = append(d.spared, ordinal)
+	}
 	return d.refuses
 }
 

@@ -57,6 +57,7 @@ func (w *worker) observe(ctx context.Context) error {
 		o.Staged = ok && s.Operation == w.op.ID
 	}
 	o.Changing = w.op != nil && (w.op.Kind == model.KindUpdate || w.op.Kind == model.KindUpgrade)
+	o.Replacing = w.replacement()
 	o.Upgrading = w.op != nil && w.op.Kind == model.KindUpgrade && !w.keepPolicy
 	_, enclosed := w.m.o.Driver.(driver.Enclosed)
 	o.Local = !enclosed && !w.m.backups.RemoteDisks()

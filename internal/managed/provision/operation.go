@@ -179,6 +179,14 @@ func (w *worker) failOperation(ctx context.Context, why *model.Error) {
 	}
 }
 
+// failStep takes a plan.StepFail.
+func (w *worker) failStep(ctx context.Context, s plan.Step) {
+	if s.Reason == model.CodeOnlyCopy {
+		w.keepOnlyCopy(ctx, s)
+	}
+	w.failOperation(ctx, &model.Error{Code: s.Reason, Message: s.Message})
+}
+
 // failIfStuck fails the running operation if it made no progress for stuckAfter.
 func (w *worker) failIfStuck(ctx context.Context, s plan.Step) {
 	if w.op != nil && time.Since(w.progress) > stuckAfter {

@@ -292,7 +292,7 @@ func (w *worker) advance(ctx context.Context, read bool) time.Duration {
 			w.failures = 0
 			return pause
 		case plan.StepFail:
-			w.failOperation(ctx, &model.Error{Code: s.Reason, Message: s.Message})
+			w.failStep(ctx, s)
 			return pause
 		case plan.StepStart:
 			if now := time.Now(); now.Before(w.startAfter) && (s.Reader || !w.readerFailed) {
@@ -358,14 +358,24 @@ func (w *worker) advance(ctx context.Context, read bool) time.Duration {
 	return pause
 }
 
+// replacement returns the input of the running replacement, or nil.
+func (w *worker) replacement() *model.ReplaceInput {
+	if w.op == nil || w.op.Kind != model.KindReplace {
+		return nil
+	}
+	var in model.ReplaceInput
+	err := json.Unmarshal(w.op.Input, &in)
+	if err != nil {
+		return nil
+	}
+	return &in
+}
+
 // replacementStep returns the first step of a replacement that a user requested. It returns false
 // if the step is done, if the node has not started yet, or if it has ended: then it is replaced anyway.
 func (w *worker) replacementStep() (plan.Step, bool) {
-	if w.op == nil || w.op.Kind != model.KindReplace || w.seen.HasOldNodes() {
-		return plan.Step{}, false
-	}
-	var in model.ReplaceInput
-	if json.Unmarshal(w.op.Input, &in) != nil {
+	in := w.replacement()
+	if in == nil || w.seen.HasOldNodes() {
 		return plan.Step{}, false
 	}
 	s := plan.Step{Kind: plan.StepMark, Ordinal: in.Ordinal, Reason: "Asked", Independent: true}

@@ -9,10 +9,7 @@ import (
 
 // retiresOnlyCopy reports whether a replacement needs the same explicit choice as in the management API, and lacks it.
 func retiresOnlyCopy(status model.Status, input json.RawMessage) bool {
-	var in struct {
-		model.ReplaceInput
-		Force bool `json:"force"`
-	}
+	var in model.ReplaceInput
 	err := json.Unmarshal(input, &in)
 	isChosen := err == nil && in.Force
 	return !isChosen && slices.ContainsFunc(status.Nodes, func(node model.NodeStatus) bool {

@@ -182,11 +182,33 @@ func (p *planner) hasOnlyCopy(n NodeView) bool {
 	return isSound && isKnown && !p.hasHeir(n, lacking)
 }
 
-// retireSurplus plans to retire one of too many healthy nodes. If that has the only copy of some entries, and nobody is
-// fetching them, it stays, and the result is false: the network must go on healing meanwhile.
+// mustStay reports whether a node has the only copy of some entries, nobody is fetching them, and no user has forced it out.
+func (p *planner) mustStay(n NodeView) bool {
+	isForced := p.isBeingReplaced(n) && p.o.Replacing.Force
+	return p.hasOnlyCopy(n) && !p.onlyHistory(n) && !isForced
+}
+
+func (p *planner) isBeingReplaced(n NodeView) bool {
+	return p.o.Replacing != nil && p.o.Replacing.Ordinal == n.Ordinal
+}
+
+// withoutStaying returns those of the nodes to be replaced that may leave.
+func (p *planner) withoutStaying(bad []NodeView) (rest []NodeView) {
+	for _, n := range bad {
+		if n.Replace && p.mustStay(n) {
+			p.staying = &n
+		} else {
+			rest = append(rest, n)
+		}
+	}
+	return rest
+}
+
+// retireSurplus plans to retire one of too many healthy nodes. If that must stay, the result is false: the network must
+// go on healing meanwhile.
 func (p *planner) retireSurplus(healthy []NodeView) bool {
 	n := p.nodeToRetire(healthy)
-	if p.hasOnlyCopy(n) && !p.onlyHistory(n) {
+	if p.mustStay(n) {
 		p.staying = &n
 		return false
 	}
@@ -194,15 +216,19 @@ func (p *planner) retireSurplus(healthy []NodeView) bool {
 	return true
 }
 
-// planStaying says why a surplus node stays. It fails the operation that would have retired the node.
+// describeStaying says why a node must stay, and what to do.
+func describeStaying(n NodeView) string {
+	return fmt.Sprintf("node %d has the only copy of some transactions, and the other nodes have failed to fetch them, so it stays. "+
+		"Mend the cause in their logs, or retire the node anyway (synod network nodes replace --force)", n.Ordinal)
+}
+
+// planStaying says why a node stays. It fails the operation that would have retired the node.
 func (p *planner) planStaying() {
 	if p.staying == nil {
 		return
 	}
-	s := Step{Kind: StepWait, Ordinal: p.staying.Ordinal, Reason: ReasonHistory, Background: true, Message: fmt.Sprintf(
-		"node %d has the only copy of some transactions, and the other nodes have failed to fetch them, so it stays. Mend the cause in their logs, "+
-			"or retire the node anyway (synod network nodes replace --force). Then repeat the change", p.staying.Ordinal)}
-	if p.o.Changing {
+	s := Step{Kind: StepWait, Ordinal: p.staying.Ordinal, Reason: ReasonHistory, Background: true, Message: describeStaying(*p.staying)}
+	if p.o.Changing || p.isBeingReplaced(*p.staying) {
 		s.Kind, s.Reason, s.Background = StepFail, model.CodeOnlyCopy, false
 	}
 	p.add(s)

@@ -95,6 +95,13 @@ func TestOnlyCopyLeavesOnlyByChoice(t *testing.T) {
 	t.Parallel()
 	const fails = "Fail 0 NodeHasOnlyCopy"
 	upgrade := func(o *plan.Observed) { o.Nodes[0].Release, o.Upgrading = "old", true }
+	marked := []string{"0 vtm", "1 Pvth", "2 vth", "3 vth"}
+	replace := func(ordinal int, force bool) func(*plan.Observed) {
+		return func(o *plan.Observed) {
+			o.Changing = false
+			o.Replacing = &model.ReplaceInput{Ordinal: ordinal, Force: force}
+		}
+	}
 	for name, tc := range map[string]struct {
 		nodes  []string
 		change func(*plan.Observed)
@@ -102,7 +109,14 @@ func TestOnlyCopyLeavesOnlyByChoice(t *testing.T) {
 	}{
 		"an upgrade fails":             {[]string{"0 vt", "1 Pvth", "2 vth", "3 vth"}, upgrade, []string{fails}},
 		"a scale-down takes another":   {[]string{"0 vth", "1 Pvth", "2 vth", "3 vt"}, func(*plan.Observed) {}, []string{"RetireNode 2 TooMany"}},
-		"a user has chosen it":         {[]string{"0 vtm", "1 Pvth", "2 vth", "3 vth"}, upgrade, []string{"RetireNode 0 Replaced"}},
+		"a user has forced it":         {marked, replace(0, true), []string{"RetireNode 0 Replaced"}},
+		"a replacement fails":          {marked, replace(0, false), []string{fails}},
+		"force is for one node":        {marked, replace(1, true), []string{"Wait 0 History"}},
+		"a driver has marked it":       {marked, func(o *plan.Observed) { o.Changing = false }, []string{"Wait 0 History"}},
+		"it still gets a successor":    {marked[:3], replace(0, false), []string{"StartNode Join a first Missing"}},
+		"so does a dead node":          {[]string{"0 vtm", "1 Pvth", "2 vth", "3 vthd"}, replace(0, false), []string{"StartNode Join a first Missing"}},
+		"which then leaves":            {append([]string{"4 vthd"}, marked...), replace(0, false), []string{"RetireNode 4 Ended"}},
+		"it no longer responds":        {[]string{"0 vtms", "1 Pvth", "2 vth", "3 vth"}, replace(0, false), []string{"RetireNode 0 Replaced"}},
 		"a dead node leaves meanwhile": {[]string{"0 vt", "1 Pvth", "2 vth", "3 vthd"}, upgrade, []string{"RetireNode 3 Ended"}},
 		"members have banned its code": {[]string{"0 vt", "1 Pvth", "2 vth", "3 vth"}, func(o *plan.Observed) { upgrade(o); o.Nodes[0].Refused = true }, []string{"RetireNode 0 TooMany"}},
 		"the endpoint still opens": {

@@ -65,6 +65,17 @@ func (o *Observed) hostObstacle() string {
 	return ""
 }
 
+// stayingWithoutHost says why a node without the host must stay, or returns "".
+func (o *Observed) stayingWithoutHost() string {
+	p := &planner{o: *o}
+	for _, n := range o.WithoutHost() {
+		if !n.Reader && p.mustStay(n) {
+			return describeStaying(n)
+		}
+	}
+	return ""
+}
+
 // markForHost has one node without the host replaced, as if a user had asked for it. One at a time, because the
 // machine has memory for only one more. Repairs come first, and read replicas last.
 func (p *planner) markForHost() {
@@ -116,6 +127,9 @@ func hostConditions(old []model.Condition, o Observed) (found, rest []model.Cond
 	obstacle := o.hostObstacle()
 	if obstacle == "" && o.Host.Failure != "" {
 		obstacle = "a node could not be replaced (" + o.Host.Failure + "). The server retries. Remove the cause"
+	}
+	if obstacle == "" {
+		obstacle = o.stayingWithoutHost()
 	}
 	if obstacle != "" {
 		c.Reason = model.ReasonBlocked

@@ -95,6 +95,7 @@ func (p *planner) planMembership() bool {
 	need := p.d.NodeCount
 	missing := need - len(c.healthy) - len(c.joining)
 	opening := p.o.Service.Status != tables.ServiceOpen
+	c.bad = p.withoutStaying(c.bad) // such a node still gets a successor, which may be able to fetch its files
 	switch {
 	case opening && missing > 0:
 		// Nodes that join from this machine are trusted at once, so all can start together.

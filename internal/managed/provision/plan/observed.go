@@ -278,6 +278,8 @@ type Observed struct {
 	Runs string
 	// Changing: an operation is running that changes the network's nodes or their release.
 	Changing bool
+	// Replacing is the input of the running replacement, or nil.
+	Replacing *model.ReplaceInput
 	// LeavesOldRelease: the service was last open on a release that is too old, so it recovers on Target.
 	LeavesOldRelease bool
 	// Restoring: a backup will replace the network's state. Staged: the backup is copied to

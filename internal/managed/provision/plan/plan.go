@@ -76,7 +76,7 @@ type planner struct {
 	steps []Step
 	// readers: the voters are as wanted, and the plan is now about the read replicas.
 	readers bool
-	// staying is a surplus node that must not leave, because it has the only copy of some entries.
+	// staying is a node that would leave, but has the only copy of some entries.
 	staying *NodeView
 }
 
