@@ -262,6 +262,8 @@ type Status struct {
 	Nodes      []NodeStatus `json:"nodes,omitempty"`
 	Conditions []Condition  `json:"conditions,omitempty"`
 	Release    string       `json:"release,omitempty"`
+	// UnfinishedUpgrade is the release of an upgrade that has failed with CodeOnlyCopy. It ends when the old node has left.
+	UnfinishedUpgrade string `json:"unfinishedUpgrade,omitempty"`
 	// OldReleases has the releases whose nodes have reported a version that is too old. An image does not tell its
 	// version, so without this record a recovery would start the same release again.
 	OldReleases []string `json:"oldReleases,omitempty"`

@@ -58,7 +58,7 @@ func (w *worker) observe(ctx context.Context) error {
 	}
 	o.Changing = w.op != nil && (w.op.Kind == model.KindUpdate || w.op.Kind == model.KindUpgrade)
 	o.Replacing = w.replacement()
-	o.Upgrading = w.op != nil && w.op.Kind == model.KindUpgrade && !w.keepPolicy
+	o.Upgrading = w.isUpgrading(o.Target) && !w.keepPolicy
 	_, enclosed := w.m.o.Driver.(driver.Enclosed)
 	o.Local = !enclosed && !w.m.backups.RemoteDisks()
 	if err := w.watcher.ReadMachines(ctx, w.m.o.Driver, w.name, o); err != nil {

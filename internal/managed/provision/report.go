@@ -36,6 +36,7 @@ func (w *worker) reportStatus(ctx context.Context, steps []plan.Step) {
 		s.Nodes = observe.MarkLost(o, s.Nodes)
 	}
 	w.recordRelease()
+	w.recordEndOfUpgrade()
 	if w.m.o.IdentityURI != nil {
 		s.IdentityServiceURI = w.m.o.IdentityURI(w.id)
 	}

@@ -300,7 +300,7 @@ type Observed struct {
 	TargetTooOld string
 	// HasOldDisks is true unless no disks are kept that no node prunes. The driver is asked only after such a vote.
 	HasOldDisks bool
-	// Upgrading: an upgrade is running. It ends when only its release may join.
+	// Upgrading: an upgrade is running, or has had to leave a node behind. It ends when only its release may join.
 	Upgrading bool
 	// NotJoined is the number of nodes that were discarded with ReasonNotJoined since the network was last
 	// in its desired state.
