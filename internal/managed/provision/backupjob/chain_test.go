@@ -39,7 +39,7 @@ func TestCutLedgerBeginsANewContinuousBackup(t *testing.T) {
 	}
 	d, n := &stopped{}, model.Network{ID: testID}
 	n.Status.ServiceCertificate = identity.CertPEM(loadOperator(t, member.Options{Dir: t.TempDir()}).TLS().Certificate[0])
-	o := Options{Driver: d, Key: keyByName, Now: time.Now, Log: slog.New(slog.DiscardHandler), Stores: backupstore.Policy{Named: map[string]backupstore.Store{"default": st}}}
+	o := Options{Driver: d, Key: keyByName, Scratch: t.TempDir(), Now: time.Now, Log: slog.New(slog.DiscardHandler), Stores: backupstore.Policy{Named: map[string]backupstore.Store{"default": st}}}
 	r := New(o)
 	resume := func(want error, files ...string) {
 		t.Helper()

@@ -39,8 +39,9 @@ const (
 
 // continuousState is what this process knows of a network's continuous backup.
 type continuousState struct {
-	service string // the continuousName of the service to which completeAt and rotation apply
-	record  model.BackupRecord
+	service  string // the continuousName of the service to which completeAt and rotation apply
+	record   model.BackupRecord
+	recorded string // the store and the name that recordContinuous has saved
 	// erased and createdAt are those of its manifest.
 	erased    uint64
 	createdAt time.Time
@@ -161,6 +162,7 @@ func (r *Runner) extendContinuous(ctx context.Context, n model.Network, st backu
 		return nil, err
 	}
 	record := recordOf(m, n.Desired.Backup.Target)
+	r.recordContinuous(ctx, n.ID, st, record)
 	r.changeState(n.ID, func(s *backupState) {
 		if was := s.continuous.record; was.Share != name || was.Target != record.Target {
 			// Nothing is known about this backup yet.

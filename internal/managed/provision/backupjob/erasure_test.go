@@ -325,3 +325,13 @@ func TestBackupInAnUnnamedStoreCountsUnlessItWasErased(t *testing.T) {
 		}
 	}
 }
+
+func TestContinuousBackupInAFormerStoreHoldsUpAnErasure(t *testing.T) {
+	t.Parallel()
+	g := newRig(t, model.BackupPolicy{})
+	testkit.Must(g.r.extendContinuous(t.Context(), g.n, backupstore.Dir(t.TempDir()), "live", commitPoint{seqno: 1}))
+	g.n.Status.Retention = &model.Retention{Horizon: 5, Erased: 5}
+	if got := g.erasedNow(); got != "Elsewhere" {
+		t.Errorf("got %s, although the server has copied the ledger to another store", got)
+	}
+}

@@ -78,9 +78,26 @@ func readMade(file string) ([]model.BackupRecord, error) {
 	return made, err
 }
 
-// saveMade adds a backup that the server has just made and verified.
+// recordContinuous lets an erasure know of a continuous backup after the network has left its store. The record has no end,
+// because the backup grows. A failure is only logged, because the backup matters more. The next round retries.
+func (r *Runner) recordContinuous(ctx context.Context, id model.NetworkID, st backupstore.Store, b model.BackupRecord) {
+	where := st.String() + " " + b.Share
+	if r.backupState(id).continuous.recorded == where {
+		return
+	}
+	err := r.saveMade(ctx, id, st, model.BackupRecord{Share: b.Share, At: b.At, Service: b.Service, Erased: b.Erased})
+	if err != nil {
+		r.o.Log.WarnContext(ctx, "failed to record the store of a continuous backup", "network", id.Name, "err", err.Error())
+		return
+	}
+	r.changeState(id, func(s *backupState) { s.continuous.recorded = where })
+}
+
+// saveMade adds a backup that the server has just made.
 func (r *Runner) saveMade(ctx context.Context, id model.NetworkID, st backupstore.Store, b model.BackupRecord) error {
-	made := r.loadMade(ctx, id, st)
+	r.savingMade.Lock()
+	defer r.savingMade.Unlock()
+	made := slices.DeleteFunc(r.loadMade(ctx, id, st), func(earlier model.BackupRecord) bool { return earlier.Share == b.Share })
 	made = made[max(0, len(made)-madeMax+1):]
 	made = append(made, model.BackupRecord{ // its target may have a token
 		Share: b.Share, At: b.At, View: b.View, Seqno: b.Seqno, VerifiedAt: b.VerifiedAt, Service: b.Service, Erased: b.Erased,

@@ -50,6 +50,8 @@ type Runner struct {
 	named   map[nameScope]time.Time // guarded by mu: the time in the newest name that was chosen
 
 	numbers map[nameScope]map[string]uint32 // guarded by mu: the last result of numbersOf
+
+	savingMade sync.Mutex // held by saveMade: a continuous backup runs beside a whole one
 }
 
 // New returns a Runner. Call Run to start the backups that the networks' policies ask for.
