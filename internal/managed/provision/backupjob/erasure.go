@@ -22,6 +22,12 @@ import (
 // time that grows with the files.
 const searchPausePerObject = 100 * time.Millisecond
 
+// With these reasons of HistoryErased, neither the network's nodes nor the searched stores have the data.
+const (
+	reasonErased    = "Erased"
+	reasonElsewhere = "Elsewhere"
+)
+
 // search is the result of the last search.
 type search struct {
 	service string    // the key of the network's service: a restore may bring transactions back
@@ -224,9 +230,9 @@ func historyErased(what erasure.Subject, voted model.Retention, s search, hasOld
 	}
 	switch {
 	case uint64(all.SeqNo) >= voted.Needed() && len(s.elsewhere) > 0:
-		return says("Unknown", "Elsewhere", sentences...)
+		return says("Unknown", reasonElsewhere, sentences...)
 	case uint64(all.SeqNo) >= voted.Needed():
-		return says("True", "Erased", sentences...)
+		return says("True", reasonErased, sentences...)
 	case s.found.Holder != "":
 		return says("False", "InBackup", sentences...)
 	}

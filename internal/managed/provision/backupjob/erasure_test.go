@@ -297,11 +297,16 @@ func TestCopyHoldsUpAnErasureUnlessItHasErasedTheSameHistory(t *testing.T) {
 	g := newRig(t, model.BackupPolicy{})
 	for _, tt := range []struct {
 		forked, erased uint64
+		reason         string
 		want           bool
-	}{{60, 0, true}, {30, 50, true}, {60, 50, false}} {
+	}{
+		{60, 0, "Erased", true}, {30, 50, "Erased", true}, {60, 50, "Erased", false}, {60, 50, "Elsewhere", false},
+		{60, 50, "OnKeptDisks", true}, {60, 50, "InBackup", true},
+	} {
 		other := model.Network{ID: testID, Status: model.Status{
 			ServiceCertificate: g.newService(), Retention: &model.Retention{Erased: tt.erased},
 			PreviousIdentities: []model.Identity{{Certificate: g.n.Status.ServiceCertificate, KeptUpTo: tt.forked}},
+			Conditions:         []model.Condition{{Type: model.ConditionHistoryErased, Reason: tt.reason}},
 		}}
 		got := testkit.Must(g.r.elsewhere(t.Context(), family{n: g.n, existing: []model.Network{other}}, nil, 50))
 		if (len(got) > 0) != tt.want {

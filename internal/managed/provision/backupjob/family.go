@@ -142,7 +142,9 @@ func (r *Runner) relativeMayHave(ctx context.Context, n, other model.Network, ha
 	if shared == 0 {
 		return false
 	}
-	if hasNodes && min(shared, other.Status.Retention.OrZero().Erased) < upTo {
+	// Only the network's own search sees its kept disks, its unfinished backups and what its buckets hide.
+	isClean := slices.Contains([]string{reasonErased, reasonElsewhere}, other.Condition(model.ConditionHistoryErased).Reason)
+	if hasNodes && (!isClean || min(shared, other.Status.Retention.OrZero().Erased) < upTo) {
 		return true
 	}
 	backups, err := r.backupsOf(ctx, other)
