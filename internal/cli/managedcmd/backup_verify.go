@@ -56,6 +56,7 @@ can read them. After an interruption, it continues.` + whereHelp,
 	p := command.NewPrinter(env, c)
 	to := c.Flags().String("to", "", "new directory for the files")
 	check := verdict.AddFlags(env, c)
+	check.Unit = "transaction"
 	trust := command.NewOfflineTrust(env, c, backupCertHelp)
 	command.AddConsistencyOnly(c)
 	n := newControl(env, c)
@@ -254,7 +255,7 @@ func (v *backupVerifier) printServerCheck(found model.BackupCheck) error {
 		return v.printer.JSON(result)
 	}
 	w := v.printer.Out
-	_, _ = fmt.Fprintf(w, "%s: %s\n", verdict.Word(found.Trusted != nil), command.Counted(found.Entries, "entry"))
+	_, _ = fmt.Fprintf(w, "%s: %s\n", verdict.Word(found.Trusted != nil), command.Counted(found.Entries, v.check.Unit))
 	_, _ = fmt.Fprintf(w, "origin    %s\n", printable.Escape(command.WhoseLedger(&ledgercheck.Report{Trusted: found.Trusted})))
 	verdict.PrintGood(w, printable.Escape(found.SignedUpTo))
 	verdict.PrintLacks(w, lacks)

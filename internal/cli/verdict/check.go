@@ -36,6 +36,8 @@ type Check struct {
 	Checkpoint string
 	// Ledger is nil until a checker from Around has read anything.
 	Ledger *ledgercheck.Report
+	// Unit is the word for a transaction: "entry", unless the reader may take that for what a user has appended.
+	Unit string
 
 	env      *command.Env
 	cmd      *cobra.Command
@@ -50,7 +52,7 @@ type Check struct {
 
 // AddExtentFlags adds --contains and --checkpoint to a command.
 func AddExtentFlags(env *command.Env, cmd *cobra.Command) *Check {
-	c := &Check{env: env, cmd: cmd}
+	c := &Check{Unit: "entry", env: env, cmd: cmd}
 	cmd.Flags().StringVar(&c.contains, "contains", "", "transaction that the ledger must reach, <view>.<seqno>, for instance that of a receipt")
 	cmd.Flags().StringVar(&c.Checkpoint, "checkpoint", "", "file with the progress of an earlier run, to continue from; it is created or updated")
 	return c

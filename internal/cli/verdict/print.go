@@ -43,7 +43,7 @@ func (c *Check) Print(w io.Writer, hasKey bool, err error) {
 		}
 		_, _ = fmt.Fprintf(w, "\n%s\n", history.WhoCanRead.Text())
 	}
-	printSigned(w, r, hasKey, err)
+	c.printSigned(w, hasKey, err)
 	c.PrintRanges(w)
 	lacks := c.Result(err).Lacks
 	PrintLacks(w, lacks)
@@ -93,17 +93,18 @@ func PrintEnd(w io.Writer, advice string) {
 }
 
 // printSigned says what is signed, and by whom.
-func printSigned(w io.Writer, r *ledgercheck.Report, hasKey bool, err error) {
+func (c *Check) printSigned(w io.Writer, hasKey bool, err error) {
+	r := c.Ledger
 	verdict, files := Word(hasKey), command.Counted(len(r.Chunks), "file")
 	if err == nil {
 		_, _ = fmt.Fprintf(w, "%s: %s in %s, %d bytes, %s (%d by the service)\n",
-			verdict, command.Counted(r.Entries, "entry"), files, r.SizeBytes, command.Counted(r.Signatures, "signature"), r.COSESignatures)
+			verdict, command.Counted(r.Entries, c.Unit), files, r.SizeBytes, command.Counted(r.Signatures, "signature"), r.COSESignatures)
 		_, _ = fmt.Fprintf(w, "origin    %s\n", command.WhoseLedger(r))
 		if r.Floor != nil {
 			_, _ = fmt.Fprintf(w, "history   %s\n", r.Floor.Describe())
 		}
 	} else {
-		_, _ = fmt.Fprintf(w, "NOT %s: read %s in %s\n", verdict, command.Counted(uint64(r.Last.SeqNo), "entry"), files)
+		_, _ = fmt.Fprintf(w, "NOT %s: read %s in %s\n", verdict, command.Counted(uint64(r.Last.SeqNo), c.Unit), files)
 	}
 	for _, s := range r.Services {
 		_, _ = fmt.Fprintf(w, "service   from %-8s %s, key %s\n", s.Since, OneLine(report.Printable([]byte(s.Status))), command.ShortID(s.KeyID))
