@@ -1,4 +1,4 @@
-// Alice restores a backup from before a vote. That is a real loss: whoever has seen it accepts it once.
+// Alice restores the continuous backup from before a vote. That is a real loss: whoever has seen it accepts it once.
 import assert from 'node:assert/strict'
 import { shownProposal } from './agree.mjs'
 import { acceptLoss, acceptLossAndChanges, call, clientAcceptsLoss } from './client.mjs'
@@ -8,10 +8,22 @@ import { aside, members } from './people.mjs'
 const seqno = transaction => Number(transaction.split('.')[1])
 const write = () => call('/app/checkpoints?redirect=false', 'POST')
 
+// copyUntilNow returns the name of a continuous backup that has all transactions so far, and gets no later one.
+async function copyUntilNow() {
+  const { transaction_id: newest } = await call('/node/commit')
+  await synod('backup', 'schedule', '--continuous')
+  const share = await eventually(async () => {
+    const copy = (await json('backup', 'list')).find(b => b.continual)
+    assert.ok(copy?.seqno >= seqno(newest), `no continuous backup has ${newest}`)
+    return copy.share
+  })
+  await synod('backup', 'schedule', '--continuous=false')
+  return share
+}
+
 // voteAfterBackup removes the sample issuer, and has the client write. It returns the backup and the proposal.
 async function voteAfterBackup(alice, bob) {
-  await synod('backup', 'create')
-  const [{ share }] = await json('backup', 'list')
+  const share = await copyUntilNow()
   await alice.button('Remove sample data').click()
   await alice.signs('Propose and accept')
   await bob.votes()
@@ -42,7 +54,7 @@ export async function restore() {
     lost = await voteAfterBackup(alice, bob)
   })
   await alice.go('Backups')
-  await alice.button('Restore', alice.row(lost.share)).click()
+  await alice.button('Restore', alice.row(lost.share).filter({ hasText: 'continuous' })).click()
   await alice.dialog.getByRole('radio', { name: /^In place/ }).check()
   await alice.dialog.getByLabel('Type bank to confirm').fill('bank')
   await alice.studies('restore', /transactions after the backup are lost/)
