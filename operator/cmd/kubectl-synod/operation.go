@@ -36,7 +36,7 @@ command.`,
 		Args:    args(1, 2),
 	}
 	noWait := waitFlag(c)
-	force := c.Flags().Bool("force", false, "retire the node even if the others cannot fetch ledger entries that only it has")
+	force := c.Flags().Bool("force", false, "retire the node even if the others cannot fetch transactions that only it has")
 	c.RunE = func(cmd *cobra.Command, given []string) error {
 		node := given[len(given)-1]
 		if i := strings.LastIndexByte(node, '-'); i > 0 && len(given) == 1 {

@@ -140,7 +140,7 @@ func newFetchCommand() *cobra.Command {
 			return cmp.Or(context.Cause(ctx), err)
 		}
 		// Not "verified": without a record of the network, the operator has the key from its own copy of the backup.
-		fmt.Fprintf(cmd.OutOrStdout(), "%d entries, signed up to %s by the key %s\n", found.Entries, found.Good, found.Service().KeyID)
+		fmt.Fprintf(cmd.OutOrStdout(), "%d transactions, signed up to %s by the key %s\n", found.Entries, found.Good, found.Service().KeyID)
 		return nil
 	}
 	return c

@@ -23,7 +23,7 @@ func (d *Driver) markUnread(ctx context.Context, resource *v1alpha1.Network, c *
 	c.Labels[v1alpha1.LabelUnread] = string(resource.UID)
 	err := d.o.Client.Patch(ctx, c, client.MergeFrom(before))
 	if client.IgnoreNotFound(err) != nil {
-		return fmt.Errorf("keep disk %s, which may have entries that the service lacks: %w", c.Name, err)
+		return fmt.Errorf("keep disk %s, which may have transactions that the service lacks: %w", c.Name, err)
 	}
 	return nil
 }

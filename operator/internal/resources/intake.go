@@ -557,7 +557,7 @@ func (s *Store) prepare(o *v1alpha1.Network, op *model.Operation) error {
 		case lacksService:
 			return refuse("The network has no service yet: wait until it is created.")
 		case op.Kind == model.KindReplace && retiresOnlyCopy(status, op.Input):
-			return refuse("The node has the only copy of some ledger entries, and the other nodes have failed to fetch them. Mend the cause in their logs first. " +
+			return refuse("The node has the only copy of some transactions, and the other nodes have failed to fetch them. Mend the cause in their logs first. " +
 				"To retire the node anyway, set spec.input.force (kubectl synod replace --force). Its disk is kept.")
 		case op.OnlyReads():
 			return nil // a change of the spec still needs its own operation
