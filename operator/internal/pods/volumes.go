@@ -2,6 +2,7 @@ package pods
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 	"slices"
 	"time"
@@ -17,6 +18,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/predicate"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
+	"synod/internal/managed/model"
 	"synod/internal/managed/provision/backupjob"
 	"synod/operator/api/v1alpha1"
 	"synod/operator/internal/volumes"
@@ -231,6 +233,9 @@ func (d *Driver) HasOtherCopies(ctx context.Context, network string) (bool, erro
 	if from := resource.Spec.RestoreFrom; from != nil && from.Retained != "" {
 		names = append(names, from.Retained)
 	}
+	if source := sourceOfBackup(resource); source != "" {
+		names = append(names, source)
+	}
 	for _, name := range names {
 		found, err := d.hasVolumeWithoutNode(ctx, key{k.namespace, name})
 		if found || err != nil {
@@ -238,6 +243,16 @@ func (d *Driver) HasOtherCopies(ctx context.Context, network string) (bool, erro
 		}
 	}
 	return false, nil
+}
+
+// sourceOfBackup returns the name of the network from whose backup a network was restored, or "".
+func sourceOfBackup(resource *v1alpha1.Network) string {
+	var from model.RestoreSource
+	err := json.Unmarshal([]byte(resource.Annotations[v1alpha1.AnnotationRestore]), &from)
+	if err != nil {
+		return ""
+	}
+	return model.ParseBackupName(from.Share).Network
 }
 
 func (d *Driver) hasVolumeWithoutNode(ctx context.Context, k key) (bool, error) {

@@ -1,6 +1,7 @@
 package pods
 
 import (
+	"encoding/json"
 	"strings"
 	"testing"
 	"time"
@@ -205,6 +206,22 @@ func TestVolumeOfAReplacedNodeIsFreed(t *testing.T) {
 	testkit.NoError(t, b.Stop(t.Context(), "money/bank", 1, false))
 	b.release("bank-1")
 	b.wantKept(true, "", "")
+	b.wantOtherCopies(true)
+}
+
+func TestDiskOfTheNetworkWhoseBackupWasRestoredIsAnotherCopy(t *testing.T) {
+	b := newBench(t, retainedDisk("shop-0", ""))
+	b.editClaim("shop-0", func(c *corev1.PersistentVolumeClaim) {
+		c.Labels[v1alpha1.LabelNetwork] = "shop"
+		c.Labels[v1alpha1.LabelOrdinal] = "0"
+	})
+	b.bind("shop-0", goes)
+	b.wantPolicy("shop-0", stays)
+	b.wantOtherCopies(false)
+	n := testkit.Must(b.resource(t.Context(), key{"money", "bank"}))
+	from := testkit.Must(json.Marshal(model.RestoreSource{Share: "shop-20270101-120000"}))
+	metav1.SetMetaDataAnnotation(&n.ObjectMeta, v1alpha1.AnnotationRestore, string(from))
+	testkit.NoError(t, b.Update(t.Context(), n))
 	b.wantOtherCopies(true)
 }
 
