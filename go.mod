@@ -2,6 +2,9 @@ module synod
 
 go 1.27.0
 
+// npm replaces these directories while make also lists the packages.
+ignore node_modules
+
 require (
 	github.com/anishathalye/porcupine v1.3.1
 	github.com/beevik/ntp v1.6.0
