@@ -36,7 +36,8 @@ const key = (n: api.Network, what: string) => ['network', n.name.toLowerCase(), 
 const recentOf = (n: api.Network) => n.status.conditions?.find(c => c.type === 'BackupRecent')
 
 function storeWords(n: api.Network): string {
-  if (n.status.conditions?.some(c => c.type === 'BackupOffServer' && c.reason !== 'NoSchedule')) return 'the server’s own disk, and lost with it'
+  if (n.status.conditions?.some(c => c.type === 'BackupOffServer' && c.reason !== 'NoSchedule'))
+    return 'the server’s own disk, and lost with it'
   return n.backupTarget ? 'set for this network' : 'default store of the managed service'
 }
 
