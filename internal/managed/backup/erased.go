@@ -240,6 +240,39 @@ func Erase(ctx context.Context, st backupstore.Store, owner Owner, wanted Erased
 	return found, nil
 }
 
+// HasUnfinished reports whether a store has ledger files or snapshots of a network that no manifest explains, as a killed
+// backup leaves them. names are those of the network's backups. It changes nothing.
+func HasUnfinished(ctx context.Context, st backupstore.Store, network string, names []string) (bool, error) {
+	dirs := []string{sharedDir + seriesPrefix(network)}
+	var explained []string
+	for _, name := range names {
+		m, err := Read(ctx, st, name)
+		switch {
+		case errors.Is(err, backupstore.ErrNotFound):
+			dirs = append(dirs, name+"/")
+		case err != nil:
+			return false, err
+		default:
+			explained = append(explained, m.key(""))
+		}
+	}
+	isUnexplained := func(o backupstore.Object) bool {
+		_, hasData := erasedIn(o.Key)
+		return hasData && !slices.ContainsFunc(explained, func(dir string) bool { return strings.HasPrefix(o.Key, dir) })
+	}
+	for _, dir := range dirs {
+		objects, err := st.List(ctx, dir)
+		if err != nil || slices.ContainsFunc(objects, isUnexplained) {
+			return err == nil, err
+		}
+		uploads, err := backupstore.UploadsIn(ctx, st, dir)
+		if err != nil || len(uploads) > 0 {
+			return err == nil, err
+		}
+	}
+	return false, nil
+}
+
 func isSeriesOf(dir, network string) bool {
 	return strings.HasPrefix(dir, sharedDir+seriesPrefix(network))
 }

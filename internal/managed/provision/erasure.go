@@ -52,7 +52,7 @@ func (w *worker) checkHorizon(ctx context.Context, s backupjob.Stage) error {
 	if err != nil {
 		return err
 	}
-	if !in.AcceptErased && w.m.o.DeletedStatuses != nil {
+	if !in.AcceptErased && w.m.o.LastRecords != nil {
 		return &model.Error{Code: model.CodeRestoreUndoesErasure, Message: warning + " Nothing was restored. " +
 			"To restore anyway, set acceptErased to true: in spec.restoreFrom of a new Network, or in spec.input of another Operation."}
 	}
@@ -75,13 +75,13 @@ func (w *worker) restoreWarning(ctx context.Context, b model.BackupRecord) (stri
 		}
 		ofSuccessor = cmp.Or(ofSuccessor, n.Status.RestoreWarning(b))
 	}
-	var deleted []model.Status
-	if w.m.o.DeletedStatuses != nil {
-		deleted, err = w.m.o.DeletedStatuses(ctx)
+	var deleted []model.Network
+	if w.m.o.LastRecords != nil {
+		deleted, err = w.m.o.LastRecords(ctx)
 	}
 	for _, last := range deleted {
-		if slices.Contains(last.OwnServices(), b.Service) {
-			warning = cmp.Or(warning, last.RestoreWarning(b))
+		if slices.Contains(last.Status.OwnServices(), b.Service) {
+			warning = cmp.Or(warning, last.Status.RestoreWarning(b))
 		}
 	}
 	return cmp.Or(warning, ofSuccessor), err

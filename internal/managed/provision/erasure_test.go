@@ -44,8 +44,8 @@ func TestRestoreWithoutTheAPIUndoesRetentionOnlyByChoice(t *testing.T) {
 	m := newIdle(t, nil)
 	source := stuck(t, m.store, wanted())
 	source.Status.Retention = &model.Retention{Horizon: 40, RecordedAt: 50}
-	var deleted []model.Status
-	m.manager.o.DeletedStatuses = func(context.Context) ([]model.Status, error) { return deleted, nil }
+	var deleted []model.Network
+	m.manager.o.LastRecords = func(context.Context) ([]model.Network, error) { return deleted, nil }
 	check := func(what string) {
 		for _, tt := range []struct {
 			input   string
@@ -64,6 +64,6 @@ func TestRestoreWithoutTheAPIUndoesRetentionOnlyByChoice(t *testing.T) {
 	testkit.NoError(t, m.store.PutStatus(t.Context(), source.ID, source.Status))
 	check("an existing network")
 	testkit.NoError(t, m.store.DeleteNetwork(t.Context(), source.ID))
-	deleted = []model.Status{source.Status}
+	deleted = []model.Network{source}
 	check("a deleted network")
 }

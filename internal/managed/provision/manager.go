@@ -67,9 +67,9 @@ type Options struct {
 	Scratch string
 	// Deleted lists the deleted networks. If it is nil, no final backup expires.
 	Deleted func(context.Context) ([]model.Deleted, error)
-	// DeletedStatuses returns the last status of each deleted network. It is nil if only the management API starts
-	// restores: the API itself refuses those that undo retention.
-	DeletedStatuses func(context.Context) ([]model.Status, error)
+	// LastRecords returns the last record of each deleted network, in a store without Deleted. It is nil if only the
+	// management API starts restores: the API itself refuses those that undo retention.
+	LastRecords func(context.Context) ([]model.Network, error)
 	// HasSchedule reports whether something else than its policy backs a network up. It is nil if every new network
 	// has a policy.
 	HasSchedule func(model.NetworkID) bool
@@ -138,7 +138,7 @@ func New(o Options) (*Manager, error) {
 	o.Operator.WarnUnlessPolling(o.Log)
 	m := &Manager{o: o, host: host, workers: map[string]*worker{}, backups: backupjob.New(backupjob.Options{
 		Store: o.Store, Driver: o.Driver, Operator: o.Operator, Releases: o.Releases, Log: o.Log, Now: o.Now,
-		Key: o.Key, Hosts: o.Hosts, Stores: o.Stores, Scratch: o.Scratch, Deleted: o.Deleted, HasSchedule: o.HasSchedule,
+		Key: o.Key, Hosts: o.Hosts, Stores: o.Stores, Scratch: o.Scratch, Deleted: o.Deleted, LastRecords: o.LastRecords, HasSchedule: o.HasSchedule,
 	})}
 	m.o.Handlers = map[string]Handler{model.KindBackup: m.backups.Backup, model.KindRehearse: m.backups.Rehearse}
 	maps.Copy(m.o.Handlers, o.Handlers)

@@ -178,7 +178,7 @@ func runManager(ctx context.Context, f flags, log *slog.Logger) error {
 	networks, err := provision.New(provision.Options{
 		Store: store, Driver: nodes, Endpoints: nodes.Endpoints(), Operator: operator, Releases: store.Releases(), Log: log,
 		Key: resources.Key, Stores: stores, Scratch: scratch, Owners: store.Owners(self.namespace), Entra: entra,
-		DeletedStatuses: store.DeletedStatuses, HasSchedule: store.HasSchedule,
+		LastRecords: store.LastRecords, HasSchedule: store.HasSchedule,
 	})
 	if err != nil {
 		return err

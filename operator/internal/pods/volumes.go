@@ -225,9 +225,16 @@ func (d *Driver) unclaimed(ctx context.Context, k key) ([]string, error) {
 
 // HasOtherCopies implements driver.Retaining. A freed volume counts until Kubernetes has deleted it.
 func (d *Driver) HasOtherCopies(ctx context.Context, network string) (bool, error) {
-	k, resource, err := d.existing(ctx, network)
+	k, err := keyOf(network)
 	if err != nil {
 		return false, err
+	}
+	resource, err := d.resource(ctx, k)
+	if err != nil {
+		return false, err
+	}
+	if resource == nil {
+		return d.hasVolumeWithoutNode(ctx, k)
 	}
 	names := []string{k.name, backupjob.Rehearsal + k.name}
 	if from := resource.Spec.RestoreFrom; from != nil && from.Retained != "" {

@@ -103,6 +103,17 @@ func TestVolumesFollowTheDeletionPolicy(t *testing.T) {
 	}
 }
 
+func TestVolumeOfADeletedNetworkIsACopy(t *testing.T) {
+	b := newBench(t, retainedDisk("bank-0", "of an earlier network"))
+	b.editClaim("bank-0", func(c *corev1.PersistentVolumeClaim) { c.Labels[v1alpha1.LabelOrdinal] = "0" })
+	b.bind("bank-0", goes)
+	b.wantPolicy("bank-0", stays)
+	testkit.NoError(t, b.Delete(t.Context(), testkit.Must(b.resource(t.Context(), key{"money", "bank"}))))
+	b.wantOtherCopies(true)
+	testkit.NoError(t, b.Delete(t.Context(), b.volume("bank-0")))
+	b.wantOtherCopies(false)
+}
+
 // wantPolicyAfter runs the controller of expiry some time after the volume bank-0 has lost its claim.
 func (b *bench) wantPolicyAfter(age time.Duration, want corev1.PersistentVolumeReclaimPolicy) {
 	b.t.Helper()

@@ -213,8 +213,8 @@ func TestKubectlAloneChangesANetwork(t *testing.T) {
 	}
 	o.await("the network is gone", func() bool { return !o.get(n, "bank") })
 	o.await("the delete has ended", func() bool { return o.kinds("bank") == want+", delete Succeeded" })
-	deleted := testkit.Must(o.DeletedStatuses(t.Context()))
-	if len(deleted) != 1 || deleted[0].ServiceCertificate == "" {
+	deleted := testkit.Must(o.LastRecords(t.Context()))
+	if len(deleted) != 1 || deleted[0].ID.Name != "bank" || deleted[0].Status.ServiceCertificate == "" {
 		t.Errorf("got %+v, want the last status of the deleted network", deleted)
 	}
 	var events eventsv1.EventList

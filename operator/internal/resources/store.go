@@ -491,23 +491,24 @@ func (s *Store) DeletedNetwork(ctx context.Context, id model.NetworkID) (model.N
 	return model.Network{ID: id, Location: newest.Location, Tags: newest.Tags, Desired: newest.Desired, Status: newest.Status}, newest.At, nil
 }
 
-// DeletedStatuses is provision.Options.DeletedStatuses. The records go with their namespace.
-func (s *Store) DeletedStatuses(ctx context.Context) ([]model.Status, error) {
+// LastRecords is provision.Options.LastRecords. The records go with their namespace.
+func (s *Store) LastRecords(ctx context.Context) ([]model.Network, error) {
 	var operations v1alpha1.OperationList
 	err := s.client.List(ctx, &operations, client.UnsafeDisableDeepCopy)
 	if err != nil {
 		return nil, explain("list operations", err)
 	}
-	var all []model.Status
+	var all []model.Network
 	for i := range operations.Items {
-		stored := operations.Items[i].Status.Last
+		op := &operations.Items[i]
+		stored := op.Status.Last
 		if stored == nil {
 			continue
 		}
 		var last lastState
 		err = json.Unmarshal(stored.Raw, &last)
 		if err == nil { // one damaged record must not block the restores of all namespaces
-			all = append(all, last.Status)
+			all = append(all, model.Network{ID: identify(&op.ObjectMeta, op.Spec.Network), Desired: last.Desired, Status: last.Status})
 		}
 	}
 	return all, nil

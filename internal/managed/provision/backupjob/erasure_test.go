@@ -17,6 +17,7 @@ import (
 	"synod/internal/managed/backup/backupstore"
 	"synod/internal/managed/backup/nodefiles"
 	"synod/internal/managed/model"
+	"synod/internal/managed/provision/driver"
 	"synod/internal/node/nodewire/erasure"
 	"synod/internal/store/ledger/ledgertest"
 )
@@ -287,9 +288,37 @@ func TestDeletedCopyHoldsUpAnErasureWhileItHasABackup(t *testing.T) {
 		t.Errorf("got %+v, want a doubt that does not name the copy", c)
 	}
 	g.must(backup.Delete(t.Context(), g.st, final.Name))
+	g.r.o.Stores.Named["default"] = g.st.Store // only a plain directory shows its temporary files
+	for _, left := range []string{g.fileOf(final), g.fileOf(final) + ".123.partial"} {
+		g.must(os.MkdirAll(filepath.Dir(left), 0o700))
+		g.must(os.WriteFile(left, []byte("a deleted row"), 0o600))
+		if got := g.erasedNow(); got != "Elsewhere" {
+			t.Errorf("got %s, although a killed backup of the copy has left %s", got, left)
+		}
+		g.must(os.Remove(left))
+	}
 	if got := g.erasedNow(); got != "Erased" {
 		t.Errorf("got %s, although the copy has left nothing", got)
 	}
+
+	// On Kubernetes, volumes outlast their network.
+	g.r.o.Deleted = nil
+	g.r.o.LastRecords = func(context.Context) ([]model.Network, error) { return []model.Network{deleted.Network}, nil }
+	for owner, want := range map[model.NetworkID]string{deleted.ID: "Elsewhere", {Name: "stranger"}: "Erased"} {
+		g.r.o.Driver = keptVolumes{of: g.r.o.Key(owner)}
+		if got := g.erasedNow(); got != want {
+			t.Errorf("with kept volumes of %s: got %s, want %s", owner.Name, got, want)
+		}
+	}
+}
+
+type keptVolumes struct {
+	driver.Retaining
+	of string
+}
+
+func (k keptVolumes) HasOtherCopies(_ context.Context, network string) (bool, error) {
+	return network == k.of, nil
 }
 
 func TestCopyHoldsUpAnErasureUnlessItHasErasedTheSameHistory(t *testing.T) {

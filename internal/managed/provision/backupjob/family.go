@@ -11,6 +11,7 @@ import (
 	"synod/internal/managed/backup"
 	"synod/internal/managed/backup/backupstore"
 	"synod/internal/managed/model"
+	"synod/internal/managed/provision/driver"
 )
 
 // Restores spread a network's data: to its copies, and from the network that it was restored from. The search of an
@@ -22,6 +23,7 @@ type family struct {
 	n        model.Network
 	existing []model.Network
 	deleted  []model.Deleted
+	last     []model.Network // see Options.LastRecords
 }
 
 func (r *Runner) familyOf(ctx context.Context, n model.Network) (f family, err error) {
@@ -30,6 +32,9 @@ func (r *Runner) familyOf(ctx context.Context, n model.Network) (f family, err e
 	f.existing = slices.DeleteFunc(slices.Clone(f.existing), func(other model.Network) bool { return other.ID.Key() == n.ID.Key() })
 	if err == nil && r.o.Deleted != nil {
 		f.deleted, err = r.o.Deleted(ctx)
+	}
+	if err == nil && r.o.LastRecords != nil {
+		f.last, err = r.o.LastRecords(ctx)
 	}
 	return f, err
 }
@@ -84,10 +89,50 @@ func (r *Runner) elsewhere(ctx context.Context, f family, stores []searched, upT
 	if slices.ContainsFunc(f.existing, func(other model.Network) bool { return r.relativeMayHave(ctx, f.n, other, true, upTo) }) {
 		places = append(places, "another network that a restore has given the same history")
 	}
-	if slices.ContainsFunc(f.deleted, func(d model.Deleted) bool { return r.relativeMayHave(ctx, f.n, d.Network, false, upTo) }) {
-		places = append(places, "the backups of a deleted network with the same history")
+	deleted := slices.Clone(f.last)
+	for _, d := range f.deleted {
+		deleted = append(deleted, d.Network)
+	}
+	if slices.ContainsFunc(deleted, func(other model.Network) bool { return r.deletedMayHave(ctx, f.n, other, upTo) }) {
+		places = append(places, "the backups or disks of a deleted network with the same history")
 	}
 	return places, err
+}
+
+// deletedMayHave is relativeMayHave for a deleted network. No search of its own looks at its kept disks or unfinished backups.
+func (r *Runner) deletedMayHave(ctx context.Context, n, other model.Network, upTo uint64) bool {
+	if sharedUpTo(n, other) == 0 {
+		return false
+	}
+	if r.relativeMayHave(ctx, n, other, false, upTo) {
+		return true
+	}
+	if other.ID.Key() == n.ID.Key() {
+		return false // n's own search has looked at all else under this name
+	}
+	var has bool
+	stores, err := r.searchedStores(other)
+	retaining, ok := r.o.Driver.(driver.Retaining)
+	if ok && err == nil {
+		has, err = retaining.HasOtherCopies(ctx, r.o.Key(other.ID))
+	}
+	return has || err != nil || slices.ContainsFunc(stores, func(st searched) bool {
+		names, err := namesOf(ctx, st, other.ID)
+		if err == nil {
+			has, err = backup.HasUnfinished(ctx, st.Store, other.ID.ResourceID(), names)
+		}
+		return has || err != nil
+	})
+}
+
+// sharedUpTo returns the last entry that the ledgers of two networks both have.
+func sharedUpTo(n, other model.Network) (shared uint64) {
+	for _, key := range keysOf(other) {
+		if n.Status.HasHad(key) {
+			shared = max(shared, min(n.Status.SharedUpTo(key), other.Status.SharedUpTo(key)))
+		}
+	}
+	return shared
 }
 
 // otherStoresMayHave goes by the server's records of the backups that it has made, or has restored the network from.
@@ -133,12 +178,7 @@ func (r *Runner) otherStoresMayHave(ctx context.Context, f family, stores []sear
 // relativeMayHave reports whether another network's nodes or backups may have n's data from up to an entry. Backups that
 // cannot be read may.
 func (r *Runner) relativeMayHave(ctx context.Context, n, other model.Network, hasNodes bool, upTo uint64) bool {
-	var shared uint64 // the last entry that both ledgers have
-	for _, key := range keysOf(other) {
-		if n.Status.HasHad(key) {
-			shared = max(shared, min(n.Status.SharedUpTo(key), other.Status.SharedUpTo(key)))
-		}
-	}
+	shared := sharedUpTo(n, other)
 	if shared == 0 {
 		return false
 	}

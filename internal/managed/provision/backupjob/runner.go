@@ -27,6 +27,7 @@ type Options struct {
 	Scratch  string
 	Deleted  func(context.Context) ([]model.Deleted, error)
 
+	LastRecords func(context.Context) ([]model.Network, error)
 	HasSchedule func(model.NetworkID) bool
 }
 

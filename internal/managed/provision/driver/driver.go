@@ -124,6 +124,7 @@ type Retaining interface {
 	// It chooses the disk as Furthest does, and returns ErrNoLedger if no disk has a ledger.
 	Retained(ctx context.Context, network, deleted string) (RetainedDisk, error)
 	// HasOtherCopies reports whether any disk that no node uses still has data of a network, even if KeptDisks does not name it.
+	// The network may have been deleted.
 	HasOtherCopies(ctx context.Context, network string) (bool, error)
 }
 
