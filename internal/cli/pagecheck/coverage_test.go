@@ -354,7 +354,7 @@ func pages(t *testing.T) []string {
 }
 
 // typedPages are the pages whose blocks of commands the package e2e types as they are.
-var typedPages = map[string]bool{"docs/develop/workloads.md": true, "docs/govern/keys.md": true, "docs/security/attestation.md": true, "examples/four-eyes/README.md": true, "examples/invoices/README.md": true, "examples/registry/README.md": true, "examples/shared-risk/README.md": true, "docs/ccf/migrate.md": true, "docs/operate/nodes.md": true, "docs/operate/seats.md": true, "docs/operate/managed-service.md": true, "docs/operate/backup.md": true, "docs/operate/disaster-recovery.md": true, "docs/start/tutorial.md": true, "docs/start/first-application.md": true, "docs/govern/vote.md": true, "docs/ledger/start.md": true, "docs/ledger/import.md": true, "docs/govern/audit.md": true}
+var typedPages = map[string]bool{"docs/develop/workloads.md": true, "docs/govern/keys.md": true, "docs/security/attestation.md": true, "examples/four-eyes/README.md": true, "examples/invoices/README.md": true, "examples/registry/README.md": true, "examples/shared-risk/README.md": true, "docs/ccf/migrate.md": true, "docs/operate/nodes.md": true, "docs/operate/seats.md": true, "docs/reference/seats.md": true, "docs/operate/managed-service.md": true, "docs/operate/backup.md": true, "docs/operate/disaster-recovery.md": true, "docs/start/tutorial.md": true, "docs/start/first-application.md": true, "docs/govern/vote.md": true, "docs/ledger/start.md": true, "docs/ledger/import.md": true, "docs/govern/audit.md": true}
 
 var (
 	codeLine = regexp.MustCompile(`^ *(bin/)?synod [a-z]|\| synod [a-z]`)
