@@ -15,6 +15,7 @@ import (
 	"synod/client"
 	"synod/internal/base/ctxtime"
 	"synod/internal/managed/model"
+	"synod/internal/managed/notify"
 	"synod/internal/member/monitor"
 	"synod/internal/member/state"
 	"synod/internal/store/wholefile"
@@ -92,7 +93,8 @@ func (p *prover) stop() {
 // poll returns an error if the monitor cannot begin.
 func (p *prover) poll(ctx context.Context, dir string, a model.Attachment) error {
 	cfg := monitor.Config{URLs: a.URLs, PolicyFile: filepath.Join(dir, "trust.json"), Timeout: proofTimeout, StateDir: state.Dir(filepath.Join(dir, "state"))}
-	m, err := monitor.Open(cfg, monitor.Directory(dir), math.MaxInt64) // the conditions tell of an outage
+	cfg.Options = []client.Option{client.WithDialer(notify.Guard{Allowed: a.Addresses()}.Dial)} // as the contacts have it, so without a proxy
+	m, err := monitor.Open(cfg, monitor.Directory(dir), math.MaxInt64)                          // the conditions tell of an outage
 	if err != nil {
 		return err
 	}

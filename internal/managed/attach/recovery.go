@@ -2,20 +2,28 @@ package attach
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
+	"net/http"
 	"slices"
 	"strings"
 	"sync"
 	"time"
 
 	"synod/client"
+	"synod/internal/base/textfile"
 	"synod/internal/base/words"
 	"synod/internal/managed/model"
 	"synod/internal/managed/notify"
 	"synod/internal/managed/provision/plan"
 	"synod/internal/member/candidate"
+	"synod/internal/net/transport"
+	"synod/internal/node/nodewire"
 	"synod/internal/store/tables"
 )
+
+// networkMax bounds a response to /node/network, in bytes.
+const networkMax = 1 << 20
 
 // offer is a node that says that it recovers the service. Nothing has proven that, so it only leads to a notification.
 type offer struct{ url, key string }
@@ -52,27 +60,51 @@ func (f *follower) offers(ctx context.Context) []offer {
 	var asking sync.WaitGroup
 	for i, url := range urls {
 		// Goroutines: one for each address, with a timeout. offers waits.
-		asking.Go(func() { found[i] = offerAt(ctx, url, lost) })
+		asking.Go(func() { found[i] = offerAt(ctx, notify.Guard{Allowed: f.contacts.named}, url, lost) })
 	}
 	asking.Wait()
 	return slices.DeleteFunc(found, func(o offer) bool { return o.key == "" })
 }
 
 // offerAt returns zero unless the node at an address recovers the service with a key.
-func offerAt(ctx context.Context, url, lost string) offer {
-	cl, shown, err := candidate.ReachWithin(ctx, url, contactTimeout, client.WithoutProxy(), client.WithRetries(0))
+func offerAt(ctx context.Context, guard notify.Guard, url, lost string) offer {
+	shown, err := networkAt(ctx, guard, url)
+	if err != nil || !plan.IsRecovering(shown.ServiceStatus) {
+		return offer{}
+	}
+	cl, err := client.Dial(url, client.WithServiceCertificate([]byte(shown.ServiceCertificate)), client.WithExpiredCertificates(),
+		client.WithDialer(guard.Dial), client.WithRetries(0))
 	if err != nil {
 		return offer{}
 	}
 	defer cl.Close()
-	if !plan.IsRecovering(shown.Status) {
-		return offer{}
-	}
 	previous, err := candidate.Previous(ctx, cl)
 	if err != nil || previous.Fingerprint() != lost {
 		return offer{}
 	}
-	return offer{url, shown.Key}
+	return offer{url, model.ServiceKey(shown.ServiceCertificate)}
+}
+
+// networkAt asks whichever service responds at an address. candidate.Reach would follow a host's redirect to any
+// other address, and send its request there.
+func networkAt(ctx context.Context, guard notify.Guard, url string) (shown nodewire.Network, err error) {
+	web := transport.Direct(transport.Unverified())
+	web.DialContext, web.DisableKeepAlives = guard.Dial, true
+	req, err := http.NewRequestWithContext(ctx, http.MethodGet, url+"/node/network", http.NoBody)
+	if err != nil {
+		return shown, err
+	}
+	resp, err := web.RoundTrip(req)
+	if err != nil {
+		return shown, err
+	}
+	defer resp.Body.Close()
+	body, err := textfile.ReadAll(resp.Body, networkMax)
+	if err != nil {
+		return shown, err
+	}
+	err = json.Unmarshal(body, &shown)
+	return shown, err
 }
 
 // tellOfRecovery tells people that the service has a new key. Keepers may have been faster than any alert.

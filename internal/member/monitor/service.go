@@ -20,10 +20,11 @@ type Config struct {
 	URLs []string // of nodes
 	// At least one of these files is required.
 	PolicyFile, ServiceCertFile string
-	Timeout                     time.Duration // for each request to a node
-	StateDir                    state.Dir     // has the member's anchors
-	Roots                       snp.Roots     // of simulated hardware, in tests
-	Keeper                      *Keeper       // nil for a monitor that only watches
+	Timeout                     time.Duration   // for each request to a node
+	StateDir                    state.Dir       // has the member's anchors
+	Roots                       snp.Roots       // of simulated hardware, in tests
+	Keeper                      *Keeper         // nil for a monitor that only watches
+	Options                     []client.Option // for the connections of polls
 }
 
 func (c *Config) now() time.Time {
@@ -104,10 +105,10 @@ func (s *service) connect(ctx context.Context, url string, state *client.State) 
 }
 
 func (s *service) clientOptions() []client.Option {
-	return []client.Option{
+	return append([]client.Option{
 		client.WithTimeout(s.Timeout), client.WithCallTimeout(s.Timeout),
 		client.WithLogger(slog.New(slog.DiscardHandler)), // the monitor reports an outage once, not at each poll
-	}
+	}, s.Options...)
 }
 
 // trustedBy returns the member's key that a node has matched, or nil.
