@@ -39,6 +39,10 @@ func prune(ctx context.Context, st backupstore.Store, n model.Network, checked s
 		if !ok || m == nil {
 			continue
 		}
+		// Owners attach a network again after a rollback, which can keep the key. An earlier backup may have what was lost.
+		if n.IsAttached() && m.CreatedAt.Before(n.CreatedAt) {
+			continue
+		}
 		growing := name == present && (n.Desired.Backup.Continuous || identity.SameKey(m.Service, n.Status.ServiceCertificate))
 		if (m.Scheduled || m.Continuous) && !growing {
 			covered = append(covered, e)

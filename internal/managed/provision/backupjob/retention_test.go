@@ -80,6 +80,20 @@ func TestBackupsOfAnAttachedNetworkExpireOnlyWhileItsHistoryIsProven(t *testing.
 	g.holds(last)
 }
 
+// After a rollback, the owner deletes the network and attaches it again. A sealed resume has kept the service's key.
+func TestBackupsOfAnEarlierAttachmentNeverExpire(t *testing.T) {
+	t.Parallel()
+	g := newRig(t, model.BackupPolicy{Every: time.Hour, Keep: 1})
+	earlier := g.backUp().Name
+	g.n.CreatedAt = g.now.Add(time.Second)
+	g.backUp()
+	last := g.backUp().Name
+	g.n.Desired.Attached = &model.Attachment{}
+	g.n.Status.Conditions = []model.Condition{{Type: model.ConditionHistoryProven, Status: "True"}}
+	g.must(prune(t.Context(), g.st, g.n, last))
+	g.holds(earlier, last)
+}
+
 func TestRetentionWithoutAScheduleWaitsForACompleteContinuousBackup(t *testing.T) {
 	t.Parallel()
 	g := newRig(t, model.BackupPolicy{Keep: 1, Continuous: true})
