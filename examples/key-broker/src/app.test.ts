@@ -145,6 +145,16 @@ describe('evidence', () => {
     refused(attest({ ...sent, 'tee-evidence': { ...sent['tee-evidence'], additional_evidence: '{}' } }), 'devices')
   })
 
+  test('cannot make the node fill an array of any length', () => {
+    const names = `family_id image_id report_data measurement host_data id_key_digest author_key_digest report_id
+      report_id_ma chip_id current_tcb reported_tcb committed_tcb launch_tcb current committed`.split(/\s+/)
+    const attestation_report = { ...Object.fromEntries(names.map(name => [name, []])), signature: { r: [], s: [] } }
+    const cert_chain = ['VCEK', 'ASK', 'ARK'].map(cert_type => ({ cert_type, data: { length: 1000 } }))
+    const sent = attestation({}, ecKey(), nonceFor('snp'))
+    const evidence = { primary_evidence: { attestation_report, cert_chain } }
+    refused(attest({ ...sent, 'tee-evidence': evidence }), 'report', 'no array')
+  })
+
   test('that is malformed gets a refusal', () => {
     refused(app.post('/kbs/v0/auth', { body: { version: '0.4.0', tee: 'constructor' } }), 'format')
     refused(app.post('/kbs/v0/auth', { body: { version: '0.1.0', tee: 'snp' } }), 'version')

@@ -17,6 +17,8 @@ interface SnpEvidence {
 }
 
 function pemOf(data: number[]): string {
+  // Anybody can send this, and {"length": 1e7} would keep the node busy for seconds.
+  if (!Array.isArray(data)) throw new Error('a certificate is no array')
   const bytes = Uint8Array.from(data)
   if (bytes[0] === '-'.charCodeAt(0)) return `${ccf.bufToStr(bytes.buffer)}\n`
   return `-----BEGIN CERTIFICATE-----\n${bytes.toBase64()}\n-----END CERTIFICATE-----\n`

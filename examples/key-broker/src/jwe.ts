@@ -1,7 +1,7 @@
 // Encrypts a secret for a workload's key, as a JWE (RFC 7516). The node computes all primitives.
 //
 // A client of Confidential Containers writes the header again, to get the associated data. So the header's keys must
-// be sorted, also inside epk. The package jose writes them in another order.
+// be sorted, also inside epk. jose 6.3.1 writes x, crv, kty and y there, even if it is given an epk.
 import { fromBase64url, toBase64url } from './bytes'
 import { failed, reading } from './refusal'
 
