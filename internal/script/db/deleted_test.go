@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"synod/app"
+	"synod/internal/script/bundle"
 )
 
 // wantNowhere searches all maps of the table t, also for the text in hexadecimal.
@@ -58,4 +59,30 @@ func TestDeletedRowLeavesNothingInAnyPhase(t *testing.T) {
 			})
 		}
 	}
+}
+
+// The check has stored values under indexes and sums that the running code does not know.
+func TestDeletedRowLeavesNothingOfAnEarlierCheck(t *testing.T) {
+	first := console(t, `const t = table("t", { key: ["id"] })`)
+	second := console(t, `const t = table("t", { key: ["id"], indexes: { mail: { key: ["mail"], unique: true } }, sums: { pay: { by: ["name"], of: "pay" } } })`)
+	rolledBack := func(to *bundle.Bundle) service {
+		s := start(t, first)
+		s.eval(`["007-", "a", "b"].map((id) => t.insert({ id, name: id, mail: id === "b" ? "a" : id, pay: 1 }))`).Expect(200)
+		s.deploy(t, second)
+		s.step("table.t").ExpectBody(hasMore)
+		s.step("table.t").ExpectError(500, "JobFailed")
+		s.deploy(t, to)
+		return s
+	}
+	s := rolledBack(first)
+	s.eval(`t.delete("007-")`).ExpectBody("true")
+	s.wantNowhere(t, "007-")
+
+	// With more findings than a request should remove, the row stays until the job has removed them.
+	s = rolledBack(patched(t, first, "CLEARED_AT_ONCE = 1e3", "CLEARED_AT_ONCE = 2"))
+	s.eval(`t.delete("007-")`).ExpectError(503, "NotReady")
+	s.eval(`[t.delete("none"), t.size]`).ExpectBody("[false,3]")
+	s.finishJob()
+	s.eval(`t.delete("007-")`).ExpectBody("true")
+	s.wantNowhere(t, "007-")
 }

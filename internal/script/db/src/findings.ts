@@ -5,8 +5,8 @@ import { type Definition, SUM, type View } from './definition'
 import { envelopeOf, type IndexShare, type Shares } from './envelope'
 import { SEPARATOR, spanOfTuple } from './keys'
 import { readRow } from './row'
-import type { State } from './state'
-import { bytesOf, type Hex, hexOf, readSpan, type Span, scan } from './store'
+import { loadProgress, notReady, type State } from './state'
+import { bytesOf, type Hex, hexOf, LAST, readSpan, type Span, scan } from './store'
 import { encodeTuple } from './tuple'
 
 /** The first byte of an entry's key. Each value is a row's key, except for FUTURE_SHARD. */
@@ -18,6 +18,9 @@ const FUTURE_TUPLE = '03'
 export const FUTURE_SHARD = '04'
 /** A row whose rewrite would make such a shard too large. */
 export const TOO_LARGE = '05'
+
+/** So many findings of an earlier check may a delete remove. */
+const CLEARED_AT_ONCE = 1000
 
 export type Fault = typeof FAILING | typeof DUPLICATE
 export const FAULTS: Span = { from: FAILING, to: FUTURE_TUPLE }
@@ -78,6 +81,17 @@ export function forgetValues(table: Definition, state: State, key: ArrayBuffer, 
 function forgetFutureShards(table: Definition, id: string, group: Hex): void {
   const shards = spanOfTuple(FUTURE_SHARD + encodeTuple(id) + group)
   for (const [entry] of scan(table.findings, shards)) table.findings.delete(entry)
+}
+
+/**
+ * Until the job begins its check, the findings are those of other code. The running code cannot tell which of them have
+ * a row's values, so a delete must remove them all. If they are too many, it waits for the job.
+ */
+export function earlierFindings(table: Definition, state: State): KvEntry[] {
+  if (state.visited || loadProgress(table, state).phase !== 'prepare') return []
+  const found = readSpan(table.findings, { from: '', to: LAST }, CLEARED_AT_ONCE + 1)
+  if (found.length > CLEARED_AT_ONCE) throw notReady('A delete')
+  return found
 }
 
 /** Call it when a row was deleted. */

@@ -5,7 +5,7 @@ import { exactJSON, kindOf } from './checks'
 import type { Definition } from './definition'
 import { envelopeOf, type Shares } from './envelope'
 import { Conflict, DbError, refuseNewer } from './errors'
-import { forgetFaults, forgetValues, noteFutureTuples } from './findings'
+import { earlierFindings, forgetFaults, forgetValues, noteFutureTuples } from './findings'
 import { storeRow } from './helpers'
 import { checkUnique } from './indexes'
 import { checkKeySize } from './keys'
@@ -93,7 +93,9 @@ export function deleteRow(table: Definition, key: Hex): boolean {
   const old = table.rows.get(keyBytes)
   if (!old) return false
   checkRemovable(table, state, keyBytes, old)
+  const earlier = earlierFindings(table, state)
   storeRow(table, key, undefined, {})
+  for (const [entry] of earlier) table.findings.delete(entry)
   if (!state.visited) noteForJob(table, state, keyBytes, old, {})
   saveState(table, state)
   return true
