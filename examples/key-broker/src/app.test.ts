@@ -68,6 +68,11 @@ describe('a release', () => {
     expect(claims).toMatchObject([1, 2].map(number => ({ number, secret: SECRET, digest, attested: { measurement } })))
   })
 
+  test('takes each spelling of a path', () => {
+    expect(get(undefined, 'bank/key/%6Coans').status).toBe(200)
+    expect(app.put('/secrets/bank/key/%6Coans', { ...as('bank'), body: 'other' }).status).toBe(409)
+  })
+
   test('takes the cookie too', () => {
     const cookie = `other=1; ${attest().headers['set-cookie'].split(';')[0]}`
     expect(app.get(`/kbs/v0/resource/${SECRET}`, { headers: { cookie } }).status).toBe(200)

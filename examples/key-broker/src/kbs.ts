@@ -1,4 +1,5 @@
 // The endpoints for workloads: the protocol of the Key Broker Service of Confidential Containers, version 0.4.
+import { type DecodedRequest, endpoint } from 'synod:db'
 import { fromBase64url, randomHex, sha256, toHex } from './bytes'
 import { checkTee, evidenceOf } from './evidence'
 import { encrypt, type PublicKey, publicKeyIn } from './jwe'
@@ -39,8 +40,8 @@ interface Attestation {
 }
 
 /** No response leaves before its transaction is committed, whatever the caller or the host has chosen. */
-function kbsEndpoint(handler: (request: EndpointRequest) => EndpointResponse) {
-  return (request: EndpointRequest): EndpointResponse => {
+function kbsEndpoint(handler: (request: DecodedRequest) => EndpointResponse) {
+  return endpoint((request: DecodedRequest): EndpointResponse => {
     ccf.rpc.holdUntilCommitted()
     try {
       return handler(request)
@@ -48,7 +49,7 @@ function kbsEndpoint(handler: (request: EndpointRequest) => EndpointResponse) {
       if (!(error instanceof Refusal)) throw error
       return { statusCode: error.status, body: { type: error.code, detail: error.message } }
     }
-  }
+  })
 }
 
 export const challenge = kbsEndpoint(request => {

@@ -1,5 +1,5 @@
 // The endpoints for users. Members vote on each user's data: {"organisation", "role"}. None of these returns a secret.
-import { endpoint, type ListOptions } from 'synod:db'
+import { type DecodedRequest, endpoint, type ListOptions } from 'synod:db'
 import { randomHex, toBase64url } from './bytes'
 import { Refusal } from './refusal'
 import {
@@ -26,8 +26,8 @@ interface Person {
 }
 
 /** An owner must be able to rely on a withdrawal, so these responses wait for the commit too. */
-function allow(roles: string[], handler: (person: Person, request: EndpointRequest) => EndpointResponse) {
-  return endpoint((request: EndpointRequest): EndpointResponse => {
+function allow(roles: string[], handler: (person: Person, request: DecodedRequest) => EndpointResponse) {
+  return endpoint((request: DecodedRequest): EndpointResponse => {
     ccf.rpc.holdUntilCommitted()
     try {
       const { organisation, role } = (request.caller.data ?? {}) as Record<string, unknown>
@@ -44,7 +44,7 @@ function allow(roles: string[], handler: (person: Person, request: EndpointReque
 }
 
 /** For the paths that name a secret. */
-function allowOwner(handler: (name: SecretName, request: EndpointRequest) => EndpointResponse) {
+function allowOwner(handler: (name: SecretName, request: DecodedRequest) => EndpointResponse) {
   return allow(['owner'], (owner, request) => {
     const name = secretNamedIn(request)
     if (name.organisation !== owner.organisation) {
@@ -54,7 +54,7 @@ function allowOwner(handler: (name: SecretName, request: EndpointRequest) => End
   })
 }
 
-function bodyOf(request: EndpointRequest): string {
+function bodyOf(request: DecodedRequest): string {
   const bytes = request.body.arrayBuffer()
   if (bytes.byteLength === 0 || bytes.byteLength > BYTES_MAX) {
     throw new Refusal(400, 'InvalidInput', `The body has ${bytes.byteLength} bytes: send 1 to ${BYTES_MAX}.`)
@@ -62,9 +62,9 @@ function bodyOf(request: EndpointRequest): string {
   return toBase64url(bytes)
 }
 
-const pageOf = (request: EndpointRequest): Pick<ListOptions, 'after' | 'limit'> => ({
+const pageOf = (request: DecodedRequest): Pick<ListOptions, 'after' | 'limit'> => ({
   limit: PAGE,
-  after: /(?:^|&)after=([^&]+)/.exec(request.query)?.[1],
+  after: request.queryParams.get('after'),
 })
 
 const missing = (what: string) => new Refusal(404, 'ResourceNotFound', `There is no ${what}.`)
@@ -94,7 +94,7 @@ export const discard = allowOwner(name => {
   return { statusCode: 204 }
 })
 
-export const grant = allowOwner((name, { params: { digest }, caller }) => {
+export const grant = allowOwner((name, { pathParams: { digest }, caller }) => {
   if (!secrets.has(keyOf(name))) throw missing(`secret ${pathOf(name)}`)
   const workload = allWorkloads().find(w => w.digest === digest && isInForce(w))
   if (!workload) throw missing(`approved workload with the digest ${digest}. GET /app/workloads lists them`)
@@ -102,7 +102,7 @@ export const grant = allowOwner((name, { params: { digest }, caller }) => {
   return { body: { secret: pathOf(name), workload: workload.name, digest } }
 })
 
-export const withdraw = allowOwner((name, { params: { digest } }) => {
+export const withdraw = allowOwner((name, { pathParams: { digest } }) => {
   // After a mistyped digest, the owner must not believe that the grant has ended.
   if (!grants.delete([...keyOf(name), digest])) throw missing(`grant of ${pathOf(name)} to ${digest}`)
   return { statusCode: 204 }
@@ -135,7 +135,7 @@ export const listReleases = allow(['owner', 'auditor'], ({ organisation, role },
 
 // AMD and Intel have signed endorsements, so wrong ones can only cause refusals.
 export const endorse = allow(['runner'], (_, request) => {
-  const { name } = request.params
+  const { name } = request.pathParams
   if (!/^(snp-[0-9a-f]{128}-[0-9a-f]{16}|tdx-[0-9a-f]{12})$/.test(name)) {
     throw new Refusal(400, 'InvalidInput', "Use the name that the workload's refusal has: snp-CHIP-TCB or tdx-FMSPC.")
   }

@@ -1,5 +1,5 @@
 // The tables. All but the workloads are private: the ledger has them only encrypted.
-import { table } from 'synod:db'
+import { type DecodedRequest, table } from 'synod:db'
 import { Refusal } from './refusal'
 
 /** What set_workload has stored. */
@@ -45,7 +45,7 @@ export const keyOf = ({ organisation, type, tag }: SecretName): [string, string,
 
 export const pathOf = (name: SecretName): string => keyOf(name).join('/')
 
-export function secretNamedIn({ params: { organisation, type, tag } }: EndpointRequest): SecretName {
+export function secretNamedIn({ pathParams: { organisation, type, tag } }: DecodedRequest): SecretName {
   const name = { organisation, type, tag }
   if (!keyOf(name).every(part => /^\w[\w.-]{0,62}$/.test(part))) {
     throw new Refusal(
