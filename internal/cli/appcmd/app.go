@@ -194,7 +194,7 @@ func deploy(cmd *cobra.Command, n *command.Conn, p *command.Printer, off *propos
 		if deployed == nil {
 			deployed = deployedIfNeeded(cmd.Context(), n, bundleJSON)
 		}
-		err = showMigration(cmd.Context(), n.Env(), deployed, bundleJSON)
+		err = showMigration(cmd.Context(), n, deployed, bundleJSON)
 		if err != nil && !anyway {
 			return err
 		}
@@ -219,7 +219,7 @@ func deploy(cmd *cobra.Command, n *command.Conn, p *command.Printer, off *propos
 		return hint.Add(errors.New("the nodes run a native application and ignore deployed JavaScript; nothing was proposed"),
 			"to change a native application, replace the nodes' binary. If it accepts JavaScript, deploy through its own endpoints (docs/develop/go.md)")
 	}
-	err = showMigration(cmd.Context(), n.Env(), deployed, bundleJSON)
+	err = showMigration(cmd.Context(), n, deployed, bundleJSON)
 	if err != nil && !anyway {
 		return err
 	}

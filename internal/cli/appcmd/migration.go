@@ -12,12 +12,14 @@ import (
 	"synod/internal/member/appdiff"
 	"synod/internal/script/bundle"
 	"synod/internal/script/db"
+	"synod/internal/script/jobs"
 	"synod/internal/trust/evidence"
 )
 
 // showMigration says what a bundle does to the tables and jobs of the deployed application, which is nil if it
 // is not known. It returns an error if that needs the developer's confirmation.
-func showMigration(ctx context.Context, env *command.Env, deployed *evidence.Application, bundleJSON []byte) error {
+func showMigration(ctx context.Context, n *command.Conn, deployed *evidence.Application, bundleJSON []byte) error {
+	env := n.Env()
 	proposed, err := applicationOf(bundleJSON)
 	if err != nil {
 		command.Warn(env, "the bundle cannot be described, so it is not known what happens to tables and jobs: %s", err)
@@ -31,6 +33,13 @@ func showMigration(ctx context.Context, env *command.Env, deployed *evidence.App
 	}
 	migration := appdiff.PlanMigration(ctx, deployed, proposed)
 	_, _ = io.WriteString(env.Stderr, migration.Text())
+	if migration.UpgradesDefaults() {
+		err = recordDefaults(ctx, n)
+	}
+	if err != nil {
+		command.Warn(env, "the deployed tables may not have recorded their defaults: %s", err)
+		return hint.Add(errors.New("old rows could lose their defaults in the upgrade; nothing was proposed"), "run synod app jobs, and deploy again")
+	}
 	unreadable := migration.Unreadable()
 	if unreadable != "" {
 		return hint.Add(fmt.Errorf("the new code could not read the stored rows of %s; nothing was proposed", unreadable),
@@ -42,6 +51,16 @@ func showMigration(ctx context.Context, env *command.Env, deployed *evidence.App
 			"a service knows tables and jobs by their names, so keep the old ones. If the change is meant, or the table is empty, pass --yes")
 	}
 	return nil
+}
+
+// recordDefaults is for a service whose jobs nobody has called since a default was added. Reads cannot record it.
+func recordDefaults(ctx context.Context, n *command.Conn) error {
+	ctx, c, done, err := n.Dial(ctx)
+	if err != nil {
+		return err
+	}
+	defer done()
+	return jobs.BeginTables(ctx, c)
 }
 
 func notCompared() error {

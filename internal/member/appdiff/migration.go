@@ -26,6 +26,8 @@ type Migration struct {
 
 	unreadable []string // the tables of Unreadable
 	risks      []string // see Risks
+
+	upgradesDefaults bool // see UpgradesDefaults
 }
 
 // PlanMigration loads both applications, and compares their tables and jobs. It returns nil if there is
@@ -94,6 +96,10 @@ func (m *Migration) Risks() string {
 	}
 	return listOf(m.risks)
 }
+
+// UpgradesDefaults reports whether a table with defaults gets a higher version. Its upgrade gets only the defaults that
+// the deployed code has recorded. m may be nil.
+func (m *Migration) UpgradesDefaults() bool { return m != nil && m.upgradesDefaults }
 
 func (m *Migration) risk(format string, args ...any) {
 	m.risks = append(m.risks, fmt.Sprintf(format, args...))

@@ -70,6 +70,9 @@ func (m *Migration) compareVersions(table string, was, is unittest.Table) {
 func adoptsRows(t unittest.Table) bool { return slices.Contains(t.Upgrades, 0) }
 
 func (m *Migration) compareDefaults(table string, was, is unittest.Table) {
+	if is.Version > was.Version && len(was.Defaults) > 0 {
+		m.upgradesDefaults = true
+	}
 	if was.Version != is.Version {
 		return // the upgrade gets the old defaults
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"math"
+	"regexp"
 	"slices"
 	"strings"
 )
@@ -19,6 +20,9 @@ const (
 const FailedAdvice = "Some rows do not pass the job's check, so it has changed no row. " +
 	"List them with the table's failures(). Then mend them, deploy corrected code, or roll back. " +
 	"If a rollback has left rows of a newer version, deploy the newer code again"
+
+// tableJob matches the names that synod:db gives the jobs of tables.
+var tableJob = regexp.MustCompile(`^(public-)?table[.-]`)
 
 // Progress is how far a table's job has come. It is zero for other jobs, and for bundles of 0.4.0.
 type Progress struct {
@@ -66,6 +70,26 @@ func (p Progress) explain(err error) error {
 func Migrations(ctx context.Context, node Node) ([]Job, error) {
 	all, err := List(ctx, node)
 	return slices.DeleteFunc(all, func(job Job) bool { return !job.Due || job.Phase == "" }), err
+}
+
+// BeginTables takes one step of each table's job that is due and may have had none. With that step, a table records
+// its defaults.
+func BeginTables(ctx context.Context, node Node) error {
+	all, err := List(ctx, node)
+	if err != nil {
+		return err
+	}
+	for _, job := range all {
+		hasBegun := job.Phase != "" && (job.Phase != PhaseCheck || *job.Percent > 0)
+		if !job.Due || hasBegun || !tableJob.MatchString(job.Name) {
+			continue
+		}
+		_, _, err = step(ctx, node, job.Name)
+		if err != nil {
+			return fmt.Errorf("the job %s: %w", job.Name, err)
+		}
+	}
+	return nil
 }
 
 // Standing describes migrations, in words that change when one of them advances.
