@@ -176,7 +176,8 @@ func machinePods(n int) string { return fmt.Sprintf("10.98.%d.0/24", n) }
 func (c *Cluster) connect(ctx context.Context, n int, h *host) error {
 	// The two ends of a cable: one in the switch, the other in the machine. The process number is
 	// that of our own process table, which ip sees because it only enters the network.
-	cable := exec.CommandContext(ctx, "nsenter", fmt.Sprintf("--net=/proc/%d/ns/net", c.control.first.Process.Pid), "sh", "-ec", ` //nolint:gosec // a program of the test
+	//nolint:gosec // a program of the test
+	cable := exec.CommandContext(ctx, "nsenter", fmt.Sprintf("--net=/proc/%d/ns/net", c.control.first.Process.Pid), "sh", "-ec", `
 		ip link add $1 type veth peer name eth0 netns $2
 		ip link set $1 master br0 up
 		ip route replace $3 via $4`, "sh", h.name, fmt.Sprint(h.first.Process.Pid), machinePods(n), machineAddress(n))

@@ -76,7 +76,8 @@ func (s *sighting) health(status *model.Status, isProven bool, outage time.Durat
 		return down(model.ReasonQuorumLost, "no primary has a majority of the nodes, so writes fail. The hosts have to start their nodes again")
 	case !s.reached[0].leads():
 		return []model.Condition{
-			serving, {Type: model.ConditionQuorumAtRisk, Status: "Unknown", Reason: model.ReasonNotSeen},
+			serving,
+			{Type: model.ConditionQuorumAtRisk, Status: "Unknown", Reason: model.ReasonNotSeen},
 			{
 				Type: model.ConditionDegraded, Status: "True", Reason: "PrimaryUnreachable",
 				Message: "this server cannot reach the primary, so it learns neither of lost nodes nor of votes. If the primary runs on this machine, attach the network again with its address as a further --url",

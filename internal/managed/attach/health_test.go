@@ -94,8 +94,12 @@ func TestLostHistoryStaysInDoubt(t *testing.T) {
 		latest *proof
 		want   string
 	}{
-		{nil, "NotSeen"}, {&proof{}, "Proven"}, {&proof{failure: errors.New("no root")}, "NotProven"}, {&proof{}, "Proven"},
-		{&proof{broken: "a fork"}, "HistoryLost"}, {&proof{}, "HistoryLost"},
+		{nil, "NotSeen"},
+		{&proof{}, "Proven"},
+		{&proof{failure: errors.New("no root")}, "NotProven"},
+		{&proof{}, "Proven"},
+		{&proof{broken: "a fork"}, "HistoryLost"},
+		{&proof{}, "HistoryLost"},
 	} {
 		c := historyProven(n, step.latest, true)
 		n.Status.Conditions = []model.Condition{c}

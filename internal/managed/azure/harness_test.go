@@ -108,7 +108,7 @@ func (s *service) do(t testing.TB, method, target, body string, headers ...strin
 	if body != "" {
 		req.Header.Set("Content-Type", "application/json")
 	}
-	for i := 0; i < len(headers); i += 2 {
+	for i := 0; i+1 < len(headers); i += 2 {
 		req.Header.Del(headers[i])
 		if headers[i+1] != "" {
 			req.Header.Set(headers[i], headers[i+1])

@@ -30,7 +30,7 @@ func TestOnlyTheWholeFileOfTheKeysHolderIsStored(t *testing.T) {
 		t.Error("the file was sent to an end with another key")
 	}
 	stranger := testkit.Must(configOf(other))
-	stranger.InsecureSkipVerify = true
+	stranger.InsecureSkipVerify = true //nolint:gosec // a stranger checks nothing
 	conn := tls.Client(dial(), stranger)
 	_, _ = conn.Write([]byte("another"))
 	_, err := conn.Read(make([]byte, 1))

@@ -62,7 +62,7 @@ func TestHangingNodeTimesOut(t *testing.T) {
 		if info, err := f.Stat(); err != nil || info.Size() != files[0].SizeBytes {
 			t.Errorf("got %+v, %v, want the listed size", info, err)
 		}
-		f.Close()
+		_ = f.Close()
 	}
 }
 

@@ -329,8 +329,12 @@ func TestCopyHoldsUpAnErasureUnlessItHasErasedTheSameHistory(t *testing.T) {
 		reason         string
 		want           bool
 	}{
-		{60, 0, "Erased", true}, {30, 50, "Erased", true}, {60, 50, "Erased", false}, {60, 50, "Elsewhere", false},
-		{60, 50, "OnKeptDisks", true}, {60, 50, "InBackup", true},
+		{60, 0, "Erased", true},
+		{30, 50, "Erased", true},
+		{60, 50, "Erased", false},
+		{60, 50, "Elsewhere", false},
+		{60, 50, "OnKeptDisks", true},
+		{60, 50, "InBackup", true},
 	} {
 		other := model.Network{ID: testID, Status: model.Status{
 			ServiceCertificate: g.newService(), Retention: &model.Retention{Erased: tt.erased},
