@@ -148,11 +148,15 @@ func (t *table) checkRow(r Record, values []string) error {
 	if h.rows > titleMax {
 		return nil
 	}
-	if h.rows == 1 {
-		h.first, h.below = values, r.Line
+	above := h.last
+	h.last = seenRow{values: values, line: r.Line, lastLine: r.LastLine}
+	if h.rows > 1 {
+		h.last.gap = r.Line - above.lastLine - 1
 	}
-	if h.rows == 2 && isAboveData(h.first, values) {
-		return eitherIsHeader(h.line, h.below)
+	// A report can begin with details, such as its date, which an empty line sets apart from the table.
+	mayBeHeader := h.rows == 2 || above.gap > h.last.gap
+	if mayBeHeader && isAboveData(above.values, values) {
+		return eitherIsHeader(h.line, above.line)
 	}
 	for i, value := range values {
 		unnamed := i >= len(h.names) || (i > 0 && h.names[i] == "") // a column of row labels often has no name

@@ -37,9 +37,14 @@ type header struct {
 	fenced  bool   // the table was copied with its code fence
 	warning string // for the first row
 
-	rows  int      // that checkRow has seen
-	first []string // the values of the first of them
-	below int      // its line
+	rows int     // that checkRow has seen
+	last seenRow // of them
+}
+
+type seenRow struct {
+	values         []string
+	line, lastLine int
+	gap            int // the number of empty lines above it
 }
 
 var errNoHeader = errors.New("the text ends before the header that --header-line names")
