@@ -140,7 +140,10 @@ func (l *Ledger) Import(ctx context.Context, files []ImportFile, o ImportOptions
 	}
 	var places map[*importFile]*resumption
 	if o.Overlap == OverlapKeep {
-		var err error
+		err := checkOrder(checked)
+		if err != nil {
+			return withAdvice(fmt.Errorf("nothing was imported: %w", err), "name the files of the log one by one, the oldest first")
+		}
 		places, err = l.placeFiles(ctx, checked, &o)
 		if err != nil {
 			return withAdvice(fmt.Errorf("nothing was imported: %w", err), "run the command again")

@@ -4,8 +4,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"regexp"
 	"slices"
 	"strconv"
+	"strings"
 
 	"synod/internal/base/sha256hex"
 	"synod/internal/ledgerapp/entries/logfile"
@@ -239,6 +241,23 @@ func withoutPartialCopies(all []*importFile) (files []*importFile) {
 		}
 	}
 	return files
+}
+
+// rotatedSuffix is what a rotation adds to the name of a log: a number or a date.
+var rotatedSuffix = regexp.MustCompile(`^[.-]\d`)
+
+// checkOrder refuses the order that a shell gives for app.log*. In that order, rotated files would be taken for new
+// ones, and stored again. Some programs number their files upwards, so the times must agree with the names.
+func checkOrder(files []*importFile) error {
+	for i, f := range files {
+		for _, later := range files[i+1:] {
+			suffix, found := strings.CutPrefix(later.name, f.name)
+			if found && rotatedSuffix.MatchString(suffix) && !later.modified.After(f.modified) {
+				return fmt.Errorf("%s is named before its rotated file %s", f.name, later.name)
+			}
+		}
+	}
+	return nil
 }
 
 // placeFiles returns the source of each file that counts, and where its new entries begin.

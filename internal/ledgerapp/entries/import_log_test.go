@@ -136,6 +136,33 @@ func TestLoneFileThatWasWrittenAgainGetsAWarning(t *testing.T) {
 	}
 }
 
+func TestLogThatIsNamedBeforeItsRotatedFileIsRefused(t *testing.T) {
+	ann := newMockLedger(t).user("ann")
+	older, newer := ann.tick(), ann.tick()
+	for _, c := range []struct {
+		second   string
+		modified time.Time
+		refused  bool
+	}{
+		{"app.log.1", older, true},
+		{"app.log-20260301", newer, true},
+		{"app.log.2", ann.tick(), false}, // numbered upwards
+		{"app.log.errors", older, false},
+	} {
+		u := ann.in(c.second)
+		err := u.run(ImportOptions{Overlap: OverlapKeep}, 0, fileWith("app.log", []byte("a\n"), newer), fileWith(c.second, []byte("b\n"), c.modified))
+		refused := err != nil && strings.Contains(err.Error(), "named before its rotated file "+c.second)
+		want := []string{"a", "b"}
+		if c.refused {
+			want = nil
+		}
+		got, _ := u.stored()
+		if refused != c.refused || !slices.Equal(got, want) {
+			t.Errorf("%s: got %q, %v", c.second, got, err)
+		}
+	}
+}
+
 func TestFileThatIsBeingCompressedCountsOnce(t *testing.T) {
 	u := newMockLedger(t).user("ann").in("c")
 	want := strings.Fields(numbers(1, 300))
@@ -324,7 +351,7 @@ func TestFileThatGrowsGivesNoPartOfALineIfItIsNamedFirst(t *testing.T) {
 			u := ann.in(rotated.Name + o.Source)
 			var err error
 			for _, text := range []string{"c\nd\ne", "c\nd\nef\n"} {
-				err = errors.Join(err, u.run(o, 0, fileWith("log", []byte(text), written), rotated))
+				err = errors.Join(err, u.run(o, 0, fileWith("current", []byte(text), written), rotated))
 			}
 			got, _ := u.stored()
 			if err != nil || strings.Join(got, " ") != "c d a b ef" {
