@@ -219,6 +219,12 @@ func (r *resumption) compare(ctx context.Context) error {
 	if err == nil && f.Overlap == OverlapRefuse {
 		err = c.refuseLater(banner, overlapHint)
 	}
+	// The lines of a log can repeat by chance. A complete table with two stored rows may be a corrected copy.
+	isTable := f.Format == FormatCSV && !f.grows()
+	if err == nil && isTable && f.Overlap == "" && c.all.rare > 1 {
+		err = hint.Add(fmt.Errorf("the ledger already has %s of it, from another file", words.Counted(c.all.rare, "row")),
+			"if you have corrected a file, import only the corrected rows. To leave equal rows out, pass --overlap skip, and to store them again, --overlap append")
+	}
 	if err == nil {
 		f.warnOfLater(c, f.Overlap != "")
 	}

@@ -224,6 +224,23 @@ func TestTableIsNotStoredAgainWithOtherOptions(t *testing.T) {
 	}
 }
 
+func TestCorrectedTableIsNotStoredAgain(t *testing.T) {
+	ann := newMockLedger(t).user("ann")
+	const text = "who,paid\nann,5\nbob,7\ncy,8\ndi,9\n"
+	for _, wrong := range []string{"5", "7", "8", "9"} {
+		u := ann.in(wrong)
+		testkit.NoError(t, u.importText(ImportOptions{Format: FormatCSV}, text))
+		want, _ := u.stored()
+		corrected := strings.Replace(text, wrong, "1", 1)
+		err := u.importText(ImportOptions{Format: FormatCSV}, corrected)
+		got, _ := u.stored()
+		if err == nil || !slices.Equal(got, want) {
+			t.Errorf("with %s corrected: got %q and %v, want a refusal", wrong, got, err)
+		}
+		testkit.NoError(t, u.importText(ImportOptions{Format: FormatCSV, Overlap: OverlapAppend}, corrected))
+	}
+}
+
 func TestNextTableOfALogIsSearchedOnlyBackToTheLastOne(t *testing.T) {
 	const old = 5 * wire.PageMax
 	for _, o := range []ImportOptions{{Overlap: OverlapKeep}, {Source: "log"}} {
