@@ -231,8 +231,11 @@ func (u *networkUp) check(ctx context.Context, c *client.Client, net *networkRes
 	} else {
 		text = u.saved.Charter
 	}
-	if text != nil {
-		if err := command.WriteFile(file, text); err != nil {
+	// Only a run that has activated the member writes a trust file. Its charter stays, whatever the flags are now.
+	isKept := fileExists(file) && fileExists(u.trustFileName())
+	if text != nil && !isKept {
+		err := command.WriteFile(file, text)
+		if err != nil {
 			return nil, err
 		}
 	}
