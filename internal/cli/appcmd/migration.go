@@ -43,7 +43,7 @@ func showMigration(ctx context.Context, n *command.Conn, deployed *evidence.Appl
 	unreadable := migration.Unreadable()
 	if unreadable != "" {
 		return hint.Add(fmt.Errorf("the new code could not read the stored rows of %s; nothing was proposed", unreadable),
-			"add the missing upgrade, or copy the rows to a new table with the new key. If the table is empty, or this undoes a wrong deployment, pass --yes")
+			"keep the old defaults, add the missing upgrade, or copy the rows to a new table with the new key. If the table is empty, or this undoes a wrong deployment, pass --yes")
 	}
 	risks := migration.Risks()
 	if risks != "" {
