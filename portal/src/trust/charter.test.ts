@@ -3,7 +3,11 @@ import { Differs, confirm, confirmBeforeChange, expectConfirmation } from './cha
 
 const { run, drafts } = vi.hoisted(() => ({ run: vi.fn(), drafts: new Map<string, unknown>() }))
 vi.mock('./tasks', () => ({ run }))
-vi.mock('./node', () => ({ isOpen: async () => true, direct: () => undefined }))
+vi.mock('./node', () => ({
+  isOpen: async () => true,
+  direct: () => undefined,
+  readJSON: async () => ({ format: 'Insecure_Virtual' }),
+}))
 vi.mock('../crypto/pin', () => ({ ownPin: async () => ({}) }))
 vi.mock('../crypto/db', () => ({
   draft: async (name: string) => drafts.get(name),
