@@ -149,13 +149,9 @@ func (t *table) checkRow(r Record, values []string) error {
 		return nil
 	}
 	above := h.last
-	h.last = seenRow{values: values, line: r.Line, lastLine: r.LastLine}
-	if h.rows > 1 {
-		h.last.gap = r.Line - above.lastLine - 1
-	}
-	// A report can begin with details, such as its date, which an empty line sets apart from the table.
-	mayBeHeader := h.rows == 2 || above.gap > h.last.gap
-	if mayBeHeader && isAboveData(above.values, values) {
+	h.last = seenRow{values: values, line: r.Line}
+	// A report can begin with details, such as its date, so any of the first rows may be the header.
+	if isAboveData(above.values, values) {
 		return eitherIsHeader(h.line, above.line)
 	}
 	for i, value := range values {

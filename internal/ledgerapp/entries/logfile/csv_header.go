@@ -42,9 +42,8 @@ type header struct {
 }
 
 type seenRow struct {
-	values         []string
-	line, lastLine int
-	gap            int // the number of empty lines above it
+	values []string
+	line   int
 }
 
 var errNoHeader = errors.New("the text ends before the header that --header-line names")
