@@ -141,6 +141,8 @@ func (n *Node) respondOpen(r *http.Request) any {
 	}
 	committed := n.founding.Anchor.Committed
 	switch r.URL.Path {
+	case "/node/commit":
+		return object{"transaction_id": committed}
 	case "/node/watch":
 		return founding.Watch{Root: n.root(), Anchor: *n.founding.Anchor, Written: map[string]map[string]synod.SeqNo{founding.GroupJoinPolicy: {}}}
 	case "/node/root":
