@@ -8,7 +8,10 @@ import (
 )
 
 // The sizes of a chunk's header, and of each element of its positions table, in bytes.
-const ChunkHeaderSize, PositionSize = chunkHeader, positionSize
+const (
+	ChunkHeaderSize = chunkHeader
+	PositionSize    = positionSize
+)
 
 // Layout computes what a complete chunk has before and after its entries. The zero value has no entries. A copy keeps
 // its state while entries are added to the original.
