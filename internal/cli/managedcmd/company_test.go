@@ -50,6 +50,8 @@ type mockIssuer struct {
 	refresh   string         // the valid refresh token
 	renewals  int
 	isDown    bool
+	busy      []int  // statuses of the next responses of the token endpoint, each with temporarily_unavailable
+	secret    string // demanded of the public client, as at Google
 	devicesOK bool
 }
 
@@ -107,6 +109,12 @@ func (i *mockIssuer) serve(w http.ResponseWriter, r *http.Request) {
 		i.grant = r.Form
 		out = map[string]any{"device_code": "code", "user_code": "WDJB-MJHT", "verification_uri": i.URL + "/enter", "expires_in": 60, "interval": 1}
 	case "/token":
+		if len(i.busy) > 0 {
+			w.WriteHeader(i.busy[0])
+			i.busy = i.busy[1:]
+			_, _ = io.WriteString(w, `{"error": "temporarily_unavailable"}`)
+			return
+		}
 		out = i.tokens(r.Form)
 	case "/revoke":
 		if r.Form.Get("token") == i.refresh && r.Form.Get("client_id") == "cli" {
@@ -120,6 +128,9 @@ func (i *mockIssuer) serve(w http.ResponseWriter, r *http.Request) {
 }
 
 func (i *mockIssuer) tokens(form url.Values) map[string]any {
+	if form.Get("client_secret") != i.secret {
+		return map[string]any{"error": "invalid_request", "error_description": "client_secret is missing."}
+	}
 	sum := sha256.Sum256([]byte(form.Get("code_verifier")))
 	isValid := encode(sum[:]) == i.grant.Get("code_challenge")
 	if form.Has("refresh_token") {

@@ -110,7 +110,7 @@ func (n *control) chooseToken(cfg *armclient.Config) (localToken string, err err
 	server, sessions := cfg.URL, login.Open(n.env.State())
 	_, err = sessions.Read(server)
 	if err == nil {
-		cfg.CurrentToken = func(ctx context.Context) (string, error) { return sessions.Token(ctx, server) }
+		cfg.CurrentToken = func(ctx context.Context, refused string) (string, error) { return sessions.Token(ctx, server, refused) }
 	}
 	if !errors.Is(err, login.ErrNone) {
 		return "", err
@@ -165,6 +165,10 @@ func (n *control) trustByDefault(cfg *armclient.Config, localToken string) error
 	case isLocalServer:
 		cfg.Token = cmp.Or(cfg.Token, localToken)
 		cfg.AlsoSystem = info.CA == "" || info.BehindProxy
+		// The data directory has the server's CA but not the proxy's, and this machine may not even reach the proxy.
+		if armclient.Origin(info.URL) == armclient.Origin(cfg.URL) && info.CA != "" {
+			cfg.Direct = info.Listens
+		}
 		if info.Certificate != "" {
 			served, _ := textfile.ReadPEM(info.Certificate) //nolint:errcheck // only the server's user may be allowed to read it
 			cfg.Authority = slices.Concat(served, ownCA)

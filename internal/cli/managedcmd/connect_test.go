@@ -32,6 +32,15 @@ func TestCommandsReachAServerWithACompanysCertificate(t *testing.T) {
 	elsewhere.succeeds("list --server-ca "+config.TLS.Certificate, "")
 }
 
+func TestCommandsOnTheServersMachineNeedNotItsProxy(t *testing.T) {
+	proxy := quietTLSServer(t, http.NotFound) // its CA is unknown to the commands
+	info := startServer(t, server.Config{PublicURL: proxy.URL})
+	ann := newPerson(t, map[string]string{"SYNOD_SERVER_DATA": info.Data})
+	ann.succeeds("list", "")
+	ann.succeeds("list --server "+proxy.URL, "")
+	ann.fails("list --server-ca "+writeFile(t, certificateOf(proxy)), "Not Found") // whoever names the proxy's CA means the proxy
+}
+
 // The token of a data directory allows everything. It must not go to each server with a certificate that the system trusts.
 func TestWhichCAsAndWhichTokenAConnectionHas(t *testing.T) {
 	const public, other = "https://synod.example", "https://other.example"

@@ -56,6 +56,8 @@ type Login struct {
 	Issuer   string   `json:"issuer"`
 	ClientID string   `json:"clientId"` // of a public client
 	Scopes   []string `json:"scopes"`
+	// ClientSecret is no secret. Google gives one to each program on a user's machine, and demands it back.
+	ClientSecret string `json:"clientSecret,omitempty"`
 }
 
 // Token is a personal access token. Only the response to its creation has the secret.

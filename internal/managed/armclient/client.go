@@ -40,8 +40,12 @@ type Config struct {
 	Origin     string // sent as the header Origin, which the portal needs of a call without a token
 	Role       string // sent as api.HeaderRole; "" for none
 
-	// CurrentToken, if set, returns the token for each request that has no other.
-	CurrentToken func(context.Context) (string, error)
+	// Direct is the host and port to which the client connects in place of those in URL, and without any proxy, or "".
+	Direct string
+
+	// CurrentToken, if set, returns the token for each request that has no other. If the server
+	// refuses that token, it is called once more, with the refused token in place of "".
+	CurrentToken func(ctx context.Context, refused string) (string, error)
 	// BeforeChange, if set, is called before each request that may change something, until it has returned nil.
 	BeforeChange func(context.Context, *Client) error
 	// Warn, if set, gets the server's first warning, such as that the token ends soon.
@@ -70,8 +74,14 @@ func Dial(cfg Config) (*Client, error) {
 	if err != nil {
 		return nil, err
 	}
+	web := transport.New(trust)
+	if cfg.Direct != "" {
+		web.DialContext = func(ctx context.Context, network, _ string) (net.Conn, error) {
+			return new(net.Dialer).DialContext(ctx, network, cfg.Direct)
+		}
+	}
 	return &Client{base: base, cfg: cfg, http: &http.Client{
-		Transport: transport.New(trust),
+		Transport: web,
 		CheckRedirect: func(*http.Request, []*http.Request) error {
 			return errors.New("the server redirects to another address: not followed, because the request contains a token")
 		},
@@ -164,6 +174,32 @@ type Call struct {
 // Do sends a request and decodes the body of a successful response into out, unless out is nil or the
 // body is empty. The error is an *Error if the server responded with an error status.
 func (c *Client) Do(ctx context.Context, call Call, out any) (*Response, error) {
+	err := c.checkChange(ctx, call)
+	if err != nil {
+		return nil, err
+	}
+	call.Token = cmp.Or(call.Token, c.cfg.Token)
+	if call.Token != "" || c.cfg.CurrentToken == nil {
+		return c.send(ctx, call, out)
+	}
+	call.Token, err = c.cfg.CurrentToken(ctx, "")
+	if err != nil {
+		return nil, err
+	}
+	resp, err := c.send(ctx, call, out)
+	refusal, ok := errors.AsType[*Error](err)
+	if !ok || refusal.Status != http.StatusUnauthorized {
+		return resp, err
+	}
+	// The server has done nothing for a caller that it does not know, so even a change can be repeated.
+	call.Token, err = c.cfg.CurrentToken(ctx, call.Token)
+	if err != nil {
+		return nil, err
+	}
+	return c.send(ctx, call, out)
+}
+
+func (c *Client) send(ctx context.Context, call Call, out any) (*Response, error) {
 	target, err := c.resolve(call.Path)
 	if err != nil {
 		return nil, err
@@ -179,10 +215,6 @@ func (c *Client) Do(ctx context.Context, call Call, out any) (*Response, error) 
 		}
 		body = bytes.NewReader(b)
 	}
-	err = c.checkChange(ctx, call)
-	if err != nil {
-		return nil, err
-	}
 	req, err := http.NewRequestWithContext(ctx, call.Method, target, body)
 	if err != nil {
 		return nil, err
@@ -191,12 +223,8 @@ func (c *Client) Do(ctx context.Context, call Call, out any) (*Response, error) 
 	if call.In != nil {
 		req.Header.Set("Content-Type", "application/json")
 	}
-	token, err := c.tokenFor(ctx, call)
-	if err != nil {
-		return nil, err
-	}
-	if token != "" {
-		req.Header.Set("Authorization", "Bearer "+token)
+	if call.Token != "" {
+		req.Header.Set("Authorization", "Bearer "+call.Token)
 	}
 	if c.cfg.Origin != "" {
 		req.Header.Set("Origin", c.cfg.Origin)
@@ -256,14 +284,6 @@ func (c *Client) checkChange(ctx context.Context, call Call) error {
 	err := c.cfg.BeforeChange(ctx, c)
 	c.mayChange.Store(err == nil)
 	return err
-}
-
-func (c *Client) tokenFor(ctx context.Context, call Call) (string, error) {
-	token := cmp.Or(call.Token, c.cfg.Token)
-	if token != "" || c.cfg.CurrentToken == nil {
-		return token, nil
-	}
-	return c.cfg.CurrentToken(ctx)
 }
 
 func (c *Client) loginAdvice() string {

@@ -31,6 +31,8 @@ type Info struct {
 	Certificate string `json:"certificate,omitempty"`
 	// BehindProxy means that a proxy responds at URL, perhaps with a certificate of its own.
 	BehindProxy bool `json:"behindProxy,omitempty"`
+	// Listens is the host and port behind that proxy.
+	Listens string `json:"listens,omitempty"`
 }
 
 // ReadInfo describes the server that runs on a data directory. The error wraps

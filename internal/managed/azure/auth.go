@@ -52,6 +52,8 @@ type AuthConfig struct {
 	SignIn SignIn
 	// CLIClientID is the public client of synod login at the issuer, if it is not that of SignIn.
 	CLIClientID string
+	// CLIClientSecret is what the issuer demands as that client's secret, or "". Everybody may read it.
+	CLIClientSecret string
 	// Client fetches the keys of the issuer. nil stands for the default client.
 	Client *http.Client
 	// Serves reports whether the server's certificate is valid for a host. nil accepts any host.
@@ -76,6 +78,10 @@ func NewAuth(c AuthConfig) (*Auth, error) {
 	if c.Issuer != "" {
 		if c.Audience == "" {
 			return nil, errors.New("oidc.audience is missing: set it to the client ID of this server at the issuer. Without it, the server would accept tokens for other applications")
+		}
+		err := c.checkCLISecret()
+		if err != nil {
+			return nil, err
 		}
 		c.GroupsClaim = cmp.Or(c.GroupsClaim, "groups")
 		a.issuer = &issuer{config: c}

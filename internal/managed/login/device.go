@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"time"
 
 	"golang.org/x/oauth2"
 
@@ -28,6 +29,10 @@ func (i *Issuer) WithDevice(ctx context.Context, show func(address, code string)
 	}
 	show(grant.VerificationURI, grant.UserCode)
 	token, err := i.config.DeviceAccessToken(ctx, grant, oauth2.VerifierOption(verifier))
+	// The person may take minutes. The library waits before each request, and stops when the code expires.
+	for isPassing(err) && ctx.Err() == nil && time.Now().Before(grant.Expiry) {
+		token, err = i.config.DeviceAccessToken(ctx, grant, oauth2.VerifierOption(verifier))
+	}
 	if errors.Is(err, context.DeadlineExceeded) {
 		return nil, hint.Add(fmt.Errorf("the issuer has not confirmed the code in time: %w", err), "get a new code with: synod login --device")
 	}

@@ -2,7 +2,6 @@ package login
 
 import (
 	"context"
-	"crypto/tls"
 	"encoding/json"
 	"encoding/pem"
 	"errors"
@@ -17,7 +16,6 @@ import (
 
 	"golang.org/x/oauth2"
 
-	"synod/internal/base/hint"
 	"synod/internal/crypto/identity"
 	"synod/internal/managed/api"
 	"synod/internal/managed/armclient"
@@ -53,7 +51,7 @@ type metadata struct {
 	EntraCloud    string   `json:"cloud_instance_name"`
 }
 
-// word matches a client ID or a scope. A space would hide a further scope, or words of the server in a prompt.
+// word matches a client's ID or secret, or a scope. A space would hide a further scope, or words of the server in a prompt.
 var word = regexp.MustCompile(`^[!#-~]{1,200}$`)
 
 // CheckOffer refuses what no honest server names. It sends no request.
@@ -63,6 +61,9 @@ func CheckOffer(offer api.Login) error {
 	}
 	if !word.MatchString(offer.ClientID) {
 		return fmt.Errorf("the server names the invalid client ID %.200q", offer.ClientID)
+	}
+	if offer.ClientSecret != "" && !word.MatchString(offer.ClientSecret) {
+		return errors.New("the server names an invalid secret for the client: its operator must correct oidc.cliClientSecret")
 	}
 	if len(offer.Scopes) > scopesMax {
 		return fmt.Errorf("the server asks for %d scopes, which are too many to show: its operator must correct oidc.scopes", len(offer.Scopes))
@@ -93,7 +94,7 @@ func Discover(ctx context.Context, server string, offer api.Login, authority []b
 	if err != nil {
 		return nil, err
 	}
-	s := Session{Server: armclient.Origin(server), Issuer: offer.Issuer, ClientID: offer.ClientID, Authority: string(authority)}
+	s := Session{Server: armclient.Origin(server), Issuer: offer.Issuer, ClientID: offer.ClientID, ClientSecret: offer.ClientSecret, Authority: string(authority)}
 	web, err := s.client()
 	if err != nil {
 		return nil, err
@@ -186,45 +187,4 @@ func withoutServerCAs(authority []byte) (others []byte) {
 		}
 	}
 	return others
-}
-
-// issuerError explains a failed request. The library's error can have the whole response, and so a token.
-func issuerError(issuer string, err error) error {
-	refused, ok := errors.AsType[*oauth2.RetrieveError](err)
-	switch {
-	case ok && refused.ErrorCode != "":
-		return &RefusedError{Issuer: issuer, Code: refused.ErrorCode, Description: refused.ErrorDescription}
-	case ok:
-		return fmt.Errorf("the issuer %s responds with status %d", issuer, refused.Response.StatusCode)
-	case errors.As(err, new(*tls.CertificateVerificationError)):
-		return hint.Add(fmt.Errorf("the issuer %s: %w", issuer, err),
-			"if the issuer has a certificate from your company's CA, run synod login with that CA's certificate as --server-ca. "+
-				"If the server has another CA, put both certificates into that file")
-	}
-	return fmt.Errorf("the issuer %s: %w", issuer, err)
-}
-
-// RefusedError is an issuer's refusal, as in RFC 6749 §5.2.
-type RefusedError struct {
-	Issuer, Code, Description string
-}
-
-// Error returns the issuer's code and words.
-func (e *RefusedError) Error() string {
-	text := fmt.Sprintf("the issuer %s refuses with %.40q", e.Issuer, e.Code)
-	if e.Description != "" {
-		text += fmt.Sprintf(": %.300q", e.Description)
-	}
-	return text
-}
-
-// Hint returns advice for the user.
-func (e *RefusedError) Hint() string {
-	switch e.Code {
-	case "invalid_client", "unauthorized_client":
-		return "the server's operator must register a public client for the command line at the issuer, allow it this way of signing in, and name it in oidc.cliClientId"
-	case "invalid_scope":
-		return "the server's operator must allow the client these scopes at the issuer, or correct oidc.scopes"
-	}
-	return "sign in again with: synod login"
 }

@@ -28,6 +28,7 @@ type Session struct {
 	Server        string `json:"server"` // as armclient.Origin spells it
 	Issuer        string `json:"issuer"`
 	ClientID      string `json:"client_id"`
+	ClientSecret  string `json:"client_secret,omitempty"` // public: see api.Login
 	TokenURL      string `json:"token_url"`
 	RevocationURL string `json:"revocation_url,omitempty"`
 	Authority     string `json:"server_ca,omitempty"` // PEM
@@ -40,8 +41,9 @@ type Session struct {
 }
 
 func (s *Session) config() oauth2.Config {
-	// A public client has no secret. Without a style, the library would send each failed request twice.
-	return oauth2.Config{ClientID: s.ClientID, Endpoint: oauth2.Endpoint{TokenURL: s.TokenURL, AuthStyle: oauth2.AuthStyleInParams}}
+	// Without a style, the library would send each failed request twice.
+	endpoint := oauth2.Endpoint{TokenURL: s.TokenURL, AuthStyle: oauth2.AuthStyleInParams}
+	return oauth2.Config{ClientID: s.ClientID, ClientSecret: s.ClientSecret, Endpoint: endpoint}
 }
 
 // using makes the library send its requests with a client.
@@ -80,14 +82,21 @@ func (s *Session) takeIDToken(ctx context.Context, token *oauth2.Token, nonce st
 		Name  string `json:"preferred_username"`
 	}
 	_ = id.Claims(&person) // the subject will do
-	life := time.Until(id.Expiry)
-	if !id.IssuedAt.IsZero() {
-		life = id.Expiry.Sub(id.IssuedAt)
-	}
+	life := lifeOf(id)
 	s.IDToken, s.Name = text, cmp.Or(person.Email, person.Name, id.Subject)
 	s.Expires = time.Now().Add(life)
 	s.RenewAt = s.Expires.Add(-min(renewalMargin, life/2))
 	return nil
+}
+
+// lifeOf returns how long a token lasts that has just arrived. Neither of its two times is enough: Entra dates
+// the start five minutes back, and this machine's clock may be wrong about the end.
+func lifeOf(id *oidc.IDToken) time.Duration {
+	whole, left := id.Expiry.Sub(id.IssuedAt), time.Until(id.Expiry)
+	if left <= 0 && !id.IssuedAt.IsZero() { // this machine's clock is far ahead
+		return whole
+	}
+	return min(whole, left)
 }
 
 // renew gets a new ID token. Even after an error, the session may have a new refresh token.
@@ -124,6 +133,9 @@ func (s *Session) Revoke(ctx context.Context) error {
 		return err
 	}
 	form := url.Values{"token": {s.RefreshToken}, "token_type_hint": {"refresh_token"}, "client_id": {s.ClientID}}
+	if s.ClientSecret != "" {
+		form.Set("client_secret", s.ClientSecret)
+	}
 	r, err := http.NewRequestWithContext(ctx, http.MethodPost, s.RevocationURL, strings.NewReader(form.Encode()))
 	if err != nil {
 		return err

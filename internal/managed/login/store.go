@@ -124,10 +124,11 @@ func (st Store) Remove(ctx context.Context, server string) (*Session, error) {
 
 // Token returns an ID token for a server, and first renews it if that is due. A command calls it for each
 // request, because it may run longer than a token lasts, and because the user may have signed out meanwhile.
-func (st Store) Token(ctx context.Context, server string) (string, error) {
+// refused is a token that the server has just refused, or "". The server's clock decides, so that token is due too.
+func (st Store) Token(ctx context.Context, server, refused string) (string, error) {
 	s, err := st.Read(server)
-	if err == nil && !time.Now().Before(s.RenewAt) {
-		s, err = st.renew(ctx, server)
+	if err == nil && s.isDue(refused) {
+		s, err = st.renew(ctx, server, refused)
 	}
 	if errors.Is(err, ErrNone) {
 		return "", hint.Add(err, "sign in with: synod login")
@@ -138,26 +139,34 @@ func (st Store) Token(ctx context.Context, server string) (string, error) {
 	return s.IDToken, nil
 }
 
+func (s *Session) isDue(refused string) bool {
+	return s.IDToken == refused || !time.Now().Before(s.RenewAt)
+}
+
 // renew lets one command at a time renew a session. Many issuers accept a refresh token only once, and
 // end the session if they see it again.
-func (st Store) renew(ctx context.Context, server string) (*Session, error) {
+func (st Store) renew(ctx context.Context, server, refused string) (*Session, error) {
 	held, err := st.lock(ctx, server)
 	if err != nil {
 		return nil, err
 	}
 	defer held.Close()
 	s, err := st.Read(server)
-	if err != nil || time.Now().Before(s.RenewAt) {
+	if err != nil || !s.isDue(refused) {
 		return s, err
 	}
 	// If the command were interrupted now, the only valid refresh token would be lost.
 	failed := s.renew(context.WithoutCancel(ctx))
+	left := time.Until(s.Expires)
+	mayGoOn := left > 0 && s.IDToken != refused && !errors.As(failed, new(*RefusedError))
+	if failed != nil && mayGoOn { // so that not each request waits for the issuer
+		s.RenewAt = time.Now().Add(left / 2)
+	}
 	err = wholefile.WriteJSON(st.file(server), s)
 	if err != nil {
 		return nil, fmt.Errorf("save the renewed sign-in: %w", err)
 	}
-	isRefused := errors.As(failed, new(*RefusedError))
-	if failed != nil && (isRefused || !time.Now().Before(s.Expires)) {
+	if failed != nil && !mayGoOn {
 		return nil, fmt.Errorf("cannot renew your sign-in for %s: %w", s.Server, failed)
 	}
 	return s, nil

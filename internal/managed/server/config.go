@@ -47,6 +47,8 @@ type Config struct {
 		GroupsClaim string `json:"groupsClaim"`
 		CA          string `json:"ca"`          // file, PEM
 		CLIClientID string `json:"cliClientId"` // of synod login, if it cannot use ClientID
+		// CLIClientSecret is public, so it needs no file.
+		CLIClientSecret string `json:"cliClientSecret"`
 		// The following let browsers sign in at the issuer.
 		ClientID         string   `json:"clientId"`
 		ClientSecretFile string   `json:"clientSecretFile"`

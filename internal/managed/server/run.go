@@ -90,6 +90,7 @@ type running struct {
 	portal    *portal.Portal      // nil if it is disabled
 	exporter  *telemetry.Exporter // nil if logs are not exported
 
+	listens     string // host:port
 	proxyOrigin string // "" unless clients reach the server through a proxy
 }
 
@@ -114,7 +115,7 @@ func (s *Server) Run(ctx context.Context, started func(*armclient.Info) error) (
 		return hint.Add(fmt.Errorf("listen: %w", err), "another process uses this port: pass another address with --listen, or run synod server doctor")
 	}
 	defer listener.Close()
-	r := &running{url: s.url(listener.Addr()), log: s.log}
+	r := &running{url: s.url(listener.Addr()), listens: listener.Addr().String(), log: s.log}
 	r.proxyOrigin = s.proxyOrigin(listener.Addr())
 	config, err := s.open(ctx, r)
 	if r.store != nil {
@@ -203,7 +204,7 @@ func (s *Server) open(ctx context.Context, r *running) (*tls.Config, error) {
 		return nil, err
 	}
 	auth, err := azure.NewAuth(azure.AuthConfig{
-		SignIn: signIn, CLIClientID: s.Config.OIDC.CLIClientID, Client: toIssuer,
+		SignIn: signIn, CLIClientID: s.Config.OIDC.CLIClientID, CLIClientSecret: s.Config.OIDC.CLIClientSecret, Client: toIssuer,
 		Token: r.token, Issuer: s.Config.OIDC.Issuer, Audience: s.Config.OIDC.Audience, GroupsClaim: s.Config.OIDC.GroupsClaim, Now: time.Now,
 		Serves: func(host string) bool { return credentials.ServesHost(config, host) },
 	})
@@ -355,6 +356,9 @@ func (s *Server) openPortal(r *running, config *tls.Config) error {
 // info describes the running server and writes server.json.
 func (s *Server) info(r *running) (*armclient.Info, error) {
 	info := &armclient.Info{URL: r.url, Data: s.Data, Subscription: model.DefaultSubscription, BehindProxy: r.proxyOrigin != ""}
+	if info.BehindProxy {
+		info.Listens = r.listens
+	}
 	if s.Config.TLS.Certificate != "" {
 		file, err := filepath.Abs(s.Config.TLS.Certificate)
 		if err != nil {
