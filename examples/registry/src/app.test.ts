@@ -33,7 +33,8 @@ for (const [algorithm, statement] of Object.entries(fixtures.statements)) {
     admit(fixtures.issuer, { name: 'Müller & Söhne' })
     const response = app.post('/entries', { body: statement })
     const entry = app.get('/log/0').json()
-    expect([response.status, response.headers.location]).toEqual([303, `/entries/${entry.txid}`])
+    expect([response.status, response.headers.location]).toEqual([202, `/entries/${entry.txid}`])
+    expect(app.post('/entries?api-version=2026-03-26', { body: statement }).status).toBe(303)
     expect([entry.issuerName, entry.subject, entry.contentType]).toEqual([
       'Müller & Söhne',
       'widget',

@@ -1,4 +1,4 @@
-// Registration and receipts, as in the SCITT reference API (draft-ietf-scitt-scrapi-09) and as pyscitt uses them.
+// Registration and receipts, as in the SCITT reference API (draft-ietf-scitt-scrapi) and as pyscitt uses them.
 import { ccf } from '@microsoft/ccf-app/global'
 import { badRequest, HttpError, notFound } from 'kit/app'
 import { label, readSign1, writeSign1 } from '../formats/cose'
@@ -9,6 +9,9 @@ import { binary, json, scitt, wantsJson, wholeNumber } from './http'
 
 const IDS_PER_PAGE = 100
 const ANY = Number.POSITIVE_INFINITY
+
+/** pyscitt names a version in each request, and expects the redirects of draft 9. Later drafts have 202 and 204. */
+const wantsRedirects = (query: URLSearchParams): boolean => query.has('api-version')
 
 /** Needs no login: the signature shows who speaks, and anybody may deliver the statement. */
 export const postEntry = scitt(call => {
@@ -23,7 +26,8 @@ export const postEntry = scitt(call => {
   const { index, txid } = register(readStatement(bytes))
   ccf.rpc.setApplyWrites(true) // by default, only a 2xx status keeps the writes
   setFinalHeader('location', `/entries/${txid ?? '{txid}'}`)
-  return wantsJson(call) ? { statusCode: txid ? 200 : 201, body: { index } } : { statusCode: 303 }
+  if (wantsJson(call)) return { statusCode: txid ? 200 : 201, body: { index } }
+  return { statusCode: wantsRedirects(call.queryParams) ? 303 : 202 }
 })
 
 /** Finds the entry that a transaction ID names. */
@@ -46,10 +50,11 @@ function registration(seqno: number) {
   return { statement, receipt: receiptOf(state) }
 }
 
-export const getReceipt = scitt(({ pathParams }) => {
+export const getReceipt = scitt(({ pathParams, queryParams }) => {
   const { seqno, pending } = locate(pathParams.txid)
-  if (pending) return { statusCode: 302, headers: { location: `/entries/${pathParams.txid}`, 'retry-after': '1' } }
-  return binary('application/scitt-receipt+cose', registration(seqno).receipt)
+  if (!pending) return binary('application/scitt-receipt+cose', registration(seqno).receipt)
+  const headers = { location: `/entries/${pathParams.txid}`, 'retry-after': '1', 'cache-control': 'no-store' }
+  return { statusCode: wantsRedirects(queryParams) ? 302 : 204, headers }
 })
 
 /** The transparent statement: the signed statement with its receipt in the unprotected header. */
