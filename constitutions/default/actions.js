@@ -157,10 +157,13 @@ const actions = new Map();
     if (value.endsWith("0".repeat(112))) throw new Error(`${name} is the ID of a Turin chip: use its first 16 digits`);
   };
 
-  // The flags of PLATFORM_INFO in a report of SEV-SNP.
-  kind.platformFlag = kind.oneOf(
+  // The flags of PLATFORM_INFO in a report of SEV-SNP, and the bits of its mitigation vectors.
+  const platformInfoFlag = kind.oneOf(
     "alias_check_complete", "ciphertext_hiding_enabled", "ecc_enabled", "rapl_disabled", "smt_enabled", "tio_enabled", "tsme_enabled",
   );
+  kind.platformFlag = (value, name) => {
+    if (!/^mitigation_([1-5]?[0-9]|6[0-3])$/.test(value)) platformInfoFlag(value, name);
+  };
 
   // wants makes the check of an action from the kinds of its arguments.
   const wants = (kinds, and) => (args) => {

@@ -3,11 +3,12 @@
 here=$(CDPATH='' cd "$(dirname "$0")" && pwd)
 . "$here/../common.sh"
 
+# The sizes of v5 have Milan, whose secrets a host can extract: see docs/security/threat-model.md.
 # The size is remembered, or a later run without VM_SIZE would replace a machine by one that the region may lack.
-size=Standard_DC2as_v5
+size=Standard_DC2as_v6
 [ ! -s "$work/size" ] || size=$(cat "$work/size")
 size=${VM_SIZE:-$size}
-[[ $size =~ ^Standard_[DE]C[0-9]+i?ad?s_v[0-9]+$ ]] || fail "VM_SIZE is \"$size\": want one with AMD SEV-SNP, such as Standard_DC2as_v5 or Standard_DC2as_v6"
+[[ $size =~ ^Standard_[DE]C[0-9]+i?ad?s_v[0-9]+$ ]] || fail "VM_SIZE is \"$size\": want one with AMD SEV-SNP, such as Standard_DC2as_v6"
 echo "$size" >"$work/size"
 
 # without_overlaps reads a JSON array of addresses and CIDR ranges, and prints those that lie in no other entry.

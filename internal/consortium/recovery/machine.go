@@ -72,7 +72,7 @@ func policyOf(c attest.Claims) *attest.Policy {
 	if c.SNP.Chip() != "" { // else it may be any chip
 		p.SNP.Chips = []string{c.SNP.Chip()}
 	}
-	for _, name := range snp.PlatformFlags() {
+	for _, name := range append(snp.PlatformFlags(), c.SNP.Mitigations()...) {
 		value, _ := c.SNP.PlatformFlag(name)
 		put(&p.SNP.PlatformFlags, name, value)
 	}

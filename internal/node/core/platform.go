@@ -9,6 +9,7 @@ import (
 	"log/slog"
 	"os"
 	"strconv"
+	"strings"
 	"sync"
 	"time"
 
@@ -252,7 +253,7 @@ func judged(c *attest.Claims) [][2]string {
 		set, _ := c.SNP.PlatformFlag(name)
 		facts = append(facts, [2]string{"flag " + name, strconv.FormatBool(set)})
 	}
-	return facts
+	return append(facts, [2]string{"mitigations", strings.Join(c.SNP.Mitigations(), " ")})
 }
 
 // FreshInterval is the shortest time between two requests to the firmware for callers. Hosts

@@ -271,7 +271,7 @@ func twins(own, other *attest.Claims) error {
 	case own.SNP.CPUID() != other.SNP.CPUID():
 		return fmt.Errorf("its CPUID is %s, not %s", other.SNP.CPUID(), own.SNP.CPUID())
 	}
-	for _, name := range snp.PlatformFlags() {
+	for _, name := range append(snp.PlatformFlags(), own.SNP.Mitigations()...) { // further mitigations do no harm
 		want, _ := own.SNP.PlatformFlag(name)
 		if got, _ := other.SNP.PlatformFlag(name); got != want {
 			return fmt.Errorf("its flag %s is %v, not %v", name, got, want)

@@ -88,7 +88,7 @@ func actionCases(t testing.TB) map[string]actionCase {
 		return m
 	}
 	everyFlag := args{} // the constitution must know those that nodes know
-	for _, name := range snp.PlatformFlags() {
+	for _, name := range append(snp.PlatformFlags(), "mitigation_0", "mitigation_63") {
 		everyFlag[name] = true
 	}
 	return map[string]actionCase{
@@ -115,7 +115,7 @@ func actionCases(t testing.TB) map[string]actionCase {
 			nil, "", "all", []any{}, []any{1}, []any{"ab"}, []any{strings.Repeat("0", 128)}, []any{"59790fb1c39f35c1" + strings.Repeat("0", 112)},
 		}}},
 		"set_snp_platform_flags": {drops: true, good: args{"flags": everyFlag}, omit: []string{"flags"}, bad: map[string][]any{"flags": {
-			nil, "", []any{}, args{"smt": false}, args{"smt_enabled": "false"}, args{"smt_enabled": nil},
+			nil, "", []any{}, args{"smt": false}, args{"mitigation_64": true}, args{"mitigation_01": true}, args{"smt_enabled": "false"}, args{"smt_enabled": nil},
 		}}},
 		"set_bound_shares":  {good: args{"bound": true}, bad: map[string][]any{"bound": {nil, 0, 1, "true", args{}}}, omit: []string{"bound"}},
 		"set_sealed_resume": {good: args{"allowed": false}, bad: map[string][]any{"allowed": {nil, 0, 1, "true", args{}}}, omit: []string{"allowed"}},

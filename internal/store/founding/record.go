@@ -84,7 +84,7 @@ func FirmwareOf(r *snp.Report) Firmware {
 		is, _ := r.PlatformFlag(name)
 		return !is
 	})
-	return Firmware{CPUID: r.CPUID(), TCB: r.LowestTCB().String(), Flags: strings.Join(set, " ")}
+	return Firmware{CPUID: r.CPUID(), TCB: r.LowestTCB().String(), Flags: strings.Join(append(set, r.Mitigations()...), " ")}
 }
 
 // Add adds what another record has.

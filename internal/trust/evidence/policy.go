@@ -7,7 +7,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"slices"
 	"strconv"
 	"strings"
 
@@ -255,8 +254,8 @@ func (s *SNP) check() error {
 		}
 	}
 	for name := range s.PlatformFlags {
-		if known := snp.PlatformFlags(); !slices.Contains(known, name) {
-			return fmt.Errorf("platform_flags has %.60q, want one of %s", name, strings.Join(known, ", "))
+		if !snp.IsPlatformFlag(name) {
+			return fmt.Errorf("platform_flags has %.60q, want one of %s, or mitigation_0 to mitigation_63", name, strings.Join(snp.PlatformFlags(), ", "))
 		}
 	}
 	return nil

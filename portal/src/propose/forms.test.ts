@@ -141,6 +141,8 @@ test('chips begin with the present list, and only a check allows all', () => {
 })
 
 test('platform flags keep the present ones, and require the safer value', () => {
+  const fixed = { machines: { platformFlags: { mitigation_1: true } } }
+  expect(fill('set_snp_platform_flags', {}, fixed).actions[0]?.args).toEqual({ flags: { mitigation_1: true } })
   const now = { machines: { platformFlags: { ecc_enabled: true } } }
   expect(fill('set_snp_platform_flags', { smt_enabled: true }, now).actions[0]?.args).toEqual({
     flags: { ecc_enabled: true, smt_enabled: false },

@@ -404,8 +404,12 @@ export const forms = {
     fields: platformFlags.map(({ name, label }): Field => ({ kind: 'check', name, label })),
     start: now =>
       Object.fromEntries(platformFlags.map(f => [f.name, now.machines?.platformFlags?.[f.name] === f.safer])),
-    args: r => ({
-      flags: Object.fromEntries(platformFlags.filter(f => r.checked(f.name)).map(f => [f.name, f.safer])),
+    args: (r, now) => ({
+      flags: Object.fromEntries([
+        // The form has no field for these, and must not lift them.
+        ...Object.entries(now.machines?.platformFlags ?? {}).filter(([name]) => name.startsWith('mitigation_')),
+        ...platformFlags.filter(f => r.checked(f.name)).map(f => [f.name, f.safer]),
+      ]),
     }),
   },
   set_bound_shares: {

@@ -131,6 +131,8 @@ type Model struct {
 	Provider string
 	// PlatformInfo has the flags of the machine.
 	PlatformInfo uint64
+	// LaunchMitigations and Mitigations are the mitigation vectors at the guest's start, and now.
+	LaunchMitigations, Mitigations uint64
 }
 
 // Chip signs reports.
@@ -215,9 +217,11 @@ type Guest struct {
 func (c *Chip) Report(g Guest, data [64]byte) ([]byte, error) {
 	b, le := make([]byte, snp.ReportSize), binary.LittleEndian
 	b[0] = 3
-	if c.CPUFamily == 0x1a {
+	if c.CPUFamily == 0x1a || c.LaunchMitigations|c.Mitigations != 0 {
 		b[0] = 5
 	}
+	le.PutUint64(b[0x1f8:], c.LaunchMitigations)
+	le.PutUint64(b[0x200:], c.Mitigations)
 	g.Policy = cmp.Or(g.Policy, 0x3001f)
 	le.PutUint64(b[0x08:], g.Policy)
 	le.PutUint64(b[0x40:], c.PlatformInfo)

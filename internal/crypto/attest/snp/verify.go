@@ -113,7 +113,12 @@ func (v Verifier) Explain(report, endorsements []byte, endorsedTCB *string, now 
 		return nil, steps
 	}
 	p, err := r.supported()
-	if !step(CheckReport, fmt.Sprintf("version %d, %s, CPUID %s", r.Version, p, r.CPUID()), err) {
+	found := fmt.Sprintf("version %d, %s, CPUID %s", r.Version, p, r.CPUID())
+	if r.Version >= versionWithMitigations {
+		launch, current := r.MitigationVectors()
+		found += fmt.Sprintf(", mitigation vector %#x at launch and %#x now", launch, current)
+	}
+	if !step(CheckReport, found, err) {
 		return r, steps
 	}
 	chain, err := r.chain(endorsements, now, p, &v)
