@@ -187,15 +187,16 @@ func deploy(cmd *cobra.Command, n *command.Conn, p *command.Printer, off *propos
 	if err != nil {
 		return err
 	}
+	proposed := describeProposed(n.Env(), bundleJSON)
 	if off.Wanted() {
 		if err := noteNeeds(n.Env().Stderr, bundleJSON); err != nil {
 			return err
 		}
 		if deployed == nil {
-			deployed = deployedIfNeeded(cmd.Context(), n, bundleJSON)
+			deployed = deployedIfNeeded(cmd.Context(), n, proposed)
 		}
-		err = showMigration(cmd.Context(), n, deployed, bundleJSON)
-		if err != nil && !anyway {
+		err = prepareTables(cmd.Context(), n, deployed, proposed, anyway)
+		if err != nil {
 			return err
 		}
 		return off.Write(cmd, p, "members/proposals:create", client.Message{Kind: client.KindProposal, Payload: body})
@@ -219,8 +220,8 @@ func deploy(cmd *cobra.Command, n *command.Conn, p *command.Printer, off *propos
 		return hint.Add(errors.New("the nodes run a native application and ignore deployed JavaScript; nothing was proposed"),
 			"to change a native application, replace the nodes' binary. If it accepts JavaScript, deploy through its own endpoints (docs/develop/go.md)")
 	}
-	err = showMigration(cmd.Context(), n, deployed, bundleJSON)
-	if err != nil && !anyway {
+	err = prepareTables(cmd.Context(), n, deployed, proposed, anyway)
+	if err != nil {
 		return err
 	}
 	prop, waits, err := propose.DecideAs(cmd, n, as, body)

@@ -2,7 +2,6 @@ package appcmd
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -10,36 +9,57 @@ import (
 	"synod/internal/base/hint"
 	"synod/internal/cli/command"
 	"synod/internal/member/appdiff"
-	"synod/internal/script/bundle"
 	"synod/internal/script/db"
 	"synod/internal/script/jobs"
 	"synod/internal/trust/evidence"
 )
 
-// showMigration says what a bundle does to the tables and jobs of the deployed application, which is nil if it
-// is not known. It returns an error if that needs the developer's confirmation.
-func showMigration(ctx context.Context, n *command.Conn, deployed *evidence.Application, bundleJSON []byte) error {
-	env := n.Env()
-	proposed, err := applicationOf(bundleJSON)
+// describeProposed warns and returns nil if a bundle cannot be described. It does not use bundle.Parse, because a
+// rollback must stay possible.
+func describeProposed(env *command.Env, bundleJSON []byte) *evidence.Application {
+	proposed, err := appdiff.FromJSON(bundleJSON)
 	if err != nil {
 		command.Warn(env, "the bundle cannot be described, so it is not known what happens to tables and jobs: %s", err)
-		return notCompared()
 	}
-	if deployed == nil && proposed.Modules[db.Module] != "" {
-		return notCompared()
+	return proposed
+}
+
+// prepareTables shows the migration, and has the deployed tables record the defaults that it needs. An application
+// that is not known is nil. With anyway, nothing stops the deployment.
+func prepareTables(ctx context.Context, n *command.Conn, deployed, proposed *evidence.Application, anyway bool) error {
+	migration, err := showMigration(ctx, n.Env(), deployed, proposed)
+	if err != nil && !anyway {
+		return err
+	}
+	if !migration.ChangesDefaults() {
+		return nil
+	}
+	err = recordDefaults(ctx, n)
+	if err == nil {
+		return nil
+	}
+	command.Warn(n.Env(), "the deployed tables may not have recorded their defaults: %s", err)
+	if anyway {
+		return nil
+	}
+	return hint.Add(errors.New("old rows could lose their defaults in the upgrade; nothing was proposed"), "run synod app jobs, and deploy again")
+}
+
+// showMigration says what a deployment does to the tables and jobs. It returns an error if that needs the
+// developer's confirmation.
+func showMigration(ctx context.Context, env *command.Env, deployed, proposed *evidence.Application) (*appdiff.Migration, error) {
+	if proposed == nil || deployed == nil && proposed.Modules[db.Module] != "" {
+		return nil, notCompared()
 	}
 	if deployed == nil {
-		return nil
+		return nil, nil
 	}
 	migration := appdiff.PlanMigration(ctx, deployed, proposed)
 	_, _ = io.WriteString(env.Stderr, migration.Text())
-	if migration.UpgradesDefaults() {
-		err = recordDefaults(ctx, n)
-	}
-	if err != nil {
-		command.Warn(env, "the deployed tables may not have recorded their defaults: %s", err)
-		return hint.Add(errors.New("old rows could lose their defaults in the upgrade; nothing was proposed"), "run synod app jobs, and deploy again")
-	}
+	return migration, doubtAbout(migration)
+}
+
+func doubtAbout(migration *appdiff.Migration) error {
 	unreadable := migration.Unreadable()
 	if unreadable != "" {
 		return hint.Add(fmt.Errorf("the new code could not read the stored rows of %s; nothing was proposed", unreadable),
@@ -68,19 +88,8 @@ func notCompared() error {
 		"name a node that responds with --url. Or run synod app diff where one does, and then pass --yes")
 }
 
-// applicationOf does not use bundle.Parse, because a rollback must stay possible.
-func applicationOf(bundleJSON []byte) (*evidence.Application, error) {
-	var b bundle.Bundle
-	err := json.Unmarshal(bundleJSON, &b)
-	if err != nil {
-		return nil, err
-	}
-	return appdiff.FromBundle(&b)
-}
-
 // deployedIfNeeded is for a proposal that is signed elsewhere. Only a bundle with tables or jobs needs a node for that.
-func deployedIfNeeded(ctx context.Context, n *command.Conn, bundleJSON []byte) *evidence.Application {
-	proposed, _ := applicationOf(bundleJSON) // showMigration reports the error
+func deployedIfNeeded(ctx context.Context, n *command.Conn, proposed *evidence.Application) *evidence.Application {
 	if proposed == nil || proposed.Modules[db.Module] == "" {
 		return nil
 	}

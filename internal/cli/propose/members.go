@@ -68,6 +68,7 @@ func VotesOn(ctx context.Context, cmd *cobra.Command, cl *client.Client, members
 		v.favoured = body
 		v.unfetched = err
 	}
+	v.recordDefaults(ctx, v.favoured)
 	if !v.conn.Env().OnTerminal() { // there, the preview of the vote has said it
 		WarnOfHosts(ctx, v.conn.Env(), cl, body)
 	}
@@ -104,6 +105,7 @@ func (v *Votes) propose(ctx context.Context, body []byte) (*client.Proposal, err
 		refusals = append(refusals, err)
 		outputs[m] = out
 	}
+	v.recordDefaults(ctx, body)
 	p, err := v.members[0].Propose(ctx, body)
 	if err != nil {
 		return nil, err

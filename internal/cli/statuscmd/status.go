@@ -32,7 +32,7 @@ Where they apply, the command also shows:
   - a managed network's backups, and what happens after a reboot, as reported by
     the server and not verified
   - that no node has the ledger's earlier entries
-  - the migrations of tables, and whether they make progress
+  - the migrations of tables, and how far they have come
   - after a vote for retention, the date before which deleted rows are on no node
   - the seats, whether one party alone can stop the service, and whether the
     hosts can read the data

@@ -121,8 +121,7 @@ func (m *migration) judge(all []jobs.Job, now time.Time) string {
 		m.standing, m.since = standing, time.Time{}
 	}
 	m.since = cmp.Or(m.since, now)
-	hasFailed := slices.ContainsFunc(all, func(job jobs.Job) bool { return job.Phase == jobs.PhaseFailed })
-	if standing == "" || !hasFailed && now.Sub(m.since) < migrationStall {
+	if standing == "" || !jobs.HasFailed(all) && now.Sub(m.since) < migrationStall {
 		return ""
 	}
 	return fmt.Sprintf("a migration makes no progress: %.300s. Advance it, or see why it fails (synod app jobs)", standing)

@@ -3,6 +3,7 @@ package appdiff
 import (
 	"cmp"
 	"context"
+	"encoding/json"
 	"fmt"
 	"maps"
 	"slices"
@@ -38,6 +39,16 @@ func FromBundle(b *bundle.Bundle) (*evidence.Application, error) {
 		v.Modules[strings.TrimPrefix(module.Name, "/")] = module.Source
 	}
 	return v, nil
+}
+
+// FromJSON is FromBundle for a bundle's text. It also takes one that bundle.Parse would refuse.
+func FromJSON(text []byte) (*evidence.Application, error) {
+	var b bundle.Bundle
+	err := json.Unmarshal(text, &b)
+	if err != nil {
+		return nil, err
+	}
+	return FromBundle(&b)
 }
 
 // Diff is the difference between two applications.

@@ -27,7 +27,7 @@ type Migration struct {
 	unreadable []string // the tables of Unreadable
 	risks      []string // see Risks
 
-	upgradesDefaults bool // see UpgradesDefaults
+	changesDefaults bool // see ChangesDefaults
 }
 
 // PlanMigration loads both applications, and compares their tables and jobs. It returns nil if there is
@@ -97,9 +97,9 @@ func (m *Migration) Risks() string {
 	return listOf(m.risks)
 }
 
-// UpgradesDefaults reports whether a table with defaults gets a higher version. Its upgrade gets only the defaults that
-// the deployed code has recorded. m may be nil.
-func (m *Migration) UpgradesDefaults() bool { return m != nil && m.upgradesDefaults }
+// ChangesDefaults reports whether a table with defaults gets a higher version, or another value for one of them. The
+// new code knows only the defaults that the deployed code has recorded. m may be nil.
+func (m *Migration) ChangesDefaults() bool { return m != nil && m.changesDefaults }
 
 func (m *Migration) risk(format string, args ...any) {
 	m.risks = append(m.risks, fmt.Sprintf(format, args...))

@@ -71,7 +71,7 @@ func adoptsRows(t unittest.Table) bool { return slices.Contains(t.Upgrades, 0) }
 
 func (m *Migration) compareDefaults(table string, was, is unittest.Table) {
 	if is.Version > was.Version && len(was.Defaults) > 0 {
-		m.upgradesDefaults = true
+		m.changesDefaults = true
 	}
 	if was.Version != is.Version {
 		return // the upgrade gets the old defaults
@@ -84,6 +84,7 @@ func (m *Migration) compareDefaults(table string, was, is unittest.Table) {
 			m.warn("%s loses the default of %s, so the rows that were stored without this field lack it again", table, label(field))
 		default:
 			m.warn("%s gets another default of %s, on which stored rows depend. Raise its version, and add upgrade[%d]", table, label(field), is.Version)
+			m.changesDefaults = true
 			m.unreadable = append(m.unreadable, table)
 		}
 	}

@@ -149,6 +149,10 @@ func TestFieldsNeedNoJobAfterOtherChanges(t *testing.T) {
 	s.Get("/app/synod/jobs").ExpectBody(`{"jobs":[{"name":"table.t","due":true,"next_ms":0,"phase":"check","percent":66}]}`)
 	s.step("table.t").ExpectBody(hasMore)
 	s.eval(total).ExpectBody("11175") // the check has found no difference, so the sum does not wait for the rewrite
+	listed := s.Get("/app/synod/jobs").Body()
+	if !strings.Contains(listed, `"serves":true`) {
+		t.Errorf("got %s, want a migration whose table serves", listed)
+	}
 
 	s.deploy(t, declare("2", "2", "2")) // another upgrade, while rows wait for it
 	s.eval(total).ExpectError(503, "NotReady")

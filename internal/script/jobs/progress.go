@@ -72,24 +72,33 @@ func Migrations(ctx context.Context, node Node) ([]Job, error) {
 	return slices.DeleteFunc(all, func(job Job) bool { return !job.Due || job.Phase == "" }), err
 }
 
-// BeginTables takes one step of each table's job that is due and may have had none. With that step, a table records
-// its defaults.
-func BeginTables(ctx context.Context, node Node) error {
+// UnbegunTables returns the jobs of tables that are due, and may have had no step.
+func UnbegunTables(ctx context.Context, node Node) ([]Job, error) {
 	all, err := List(ctx, node)
+	return slices.DeleteFunc(all, func(job Job) bool {
+		hasBegun := job.Phase != "" && (job.Phase != PhaseCheck || *job.Percent > 0)
+		return !job.Due || hasBegun || !tableJob.MatchString(job.Name)
+	}), err
+}
+
+// BeginTables takes one step of each of the UnbegunTables. With that step, a table records its defaults.
+func BeginTables(ctx context.Context, node Node) error {
+	unbegun, err := UnbegunTables(ctx, node)
 	if err != nil {
 		return err
 	}
-	for _, job := range all {
-		hasBegun := job.Phase != "" && (job.Phase != PhaseCheck || *job.Percent > 0)
-		if !job.Due || hasBegun || !tableJob.MatchString(job.Name) {
-			continue
-		}
+	for _, job := range unbegun {
 		_, _, err = step(ctx, node, job.Name)
 		if err != nil {
 			return fmt.Errorf("the job %s: %w", job.Name, err)
 		}
 	}
 	return nil
+}
+
+// HasFailed reports whether one of some migrations cannot end by itself.
+func HasFailed(migrations []Job) bool {
+	return slices.ContainsFunc(migrations, func(job Job) bool { return job.Phase == PhaseFailed })
 }
 
 // Standing describes migrations, in words that change when one of them advances.

@@ -50,6 +50,8 @@ type Job struct {
 	Due  bool   `json:"due"`
 	// NextMS is the time until the job is due, in milliseconds; nil if no such time is known.
 	NextMS *float64 `json:"next_ms,omitempty"`
+	// Serves says of a migration that its table refuses no call meanwhile. Bundles up to 0.6.0 do not tell.
+	Serves bool `json:"serves,omitempty"`
 	Progress
 }
 

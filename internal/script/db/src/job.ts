@@ -21,7 +21,7 @@ export interface Job {
   /** Returns whether another step is needed. */
   step(): boolean | Promise<boolean>
   /** Only the job of a table has it. */
-  progress?(): Migration | undefined
+  progress?(): (Migration & { serves?: true }) | undefined
 }
 
 /** A run has either ended, or is between two steps. */

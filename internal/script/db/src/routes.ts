@@ -5,6 +5,7 @@ import type { Definition } from './definition'
 import { errorReply } from './errors'
 import { declaredJobs, type Job, runStep } from './job'
 import { isDue, maintain, progressOf } from './maintain'
+import { servesAll } from './state'
 import { declaredTables } from './table'
 
 const JOB_NAME = /^[\w$][\w.$-]{0,199}$/
@@ -47,8 +48,13 @@ function jobOf(table: Definition): Job {
   return {
     wait: () => ifDefaultHasChanged(0, () => (isDue(table) ? 0 : undefined)),
     step: () => maintain(table),
-    progress: () => ifDefaultHasChanged({ phase: 'failed', percent: 0 }, () => progressOf(table)),
+    progress: () => ifDefaultHasChanged({ phase: 'failed', percent: 0 }, () => listedProgress(table)),
   }
+}
+
+function listedProgress(table: Definition) {
+  const progress = progressOf(table)
+  return progress && servesAll(table) ? { ...progress, serves: true as const } : progress
 }
 
 /** The job of such a table fails. That must not hide the other jobs. */

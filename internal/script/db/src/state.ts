@@ -273,6 +273,13 @@ export function isReady(table: Definition, view: View): boolean {
   return state.version <= table.version && state.views[view.id].status !== 'building'
 }
 
+/** Whether neither the key nor a view waits for the job. */
+export function servesAll(table: Definition): boolean {
+  const state = loadState(table)
+  const isKeyKnown = state.key === table.keyFingerprint && !state.otherKey
+  return isKeyKnown && table.views.every(view => isReady(table, view))
+}
+
 export function requireReady(table: Definition, view: View): Status {
   const state = loadState(table)
   refuseNewer(state.version, table.version)

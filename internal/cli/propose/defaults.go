@@ -1,0 +1,48 @@
+package propose
+
+import (
+	"context"
+	"encoding/json"
+
+	"synod/internal/member/appdiff"
+	"synod/internal/script/jobs"
+	"synod/internal/trust/evidence"
+)
+
+// recordDefaults is for a proposal that changes the defaults of tables. The new code knows the old ones only from the
+// table's record, which is missing if nobody has written or called a job since they were deployed.
+func (v *Votes) recordDefaults(ctx context.Context, body []byte) {
+	proposed := applicationIn(body)
+	if proposed == nil {
+		return
+	}
+	unbegun, _ := jobs.UnbegunTables(ctx, v.client) // an application that cannot list its jobs cannot run them either
+	if len(unbegun) == 0 {
+		return
+	}
+	deployed, err := appdiff.FromService(ctx, v.client.Governance)
+	// A step may rewrite rows, and so would prevent a rollback. So it is taken only where it is needed.
+	if err == nil && appdiff.PlanMigration(ctx, deployed, proposed).ChangesDefaults() {
+		err = jobs.BeginTables(ctx, v.client)
+	}
+	if err != nil {
+		v.warn("the deployed tables may not have recorded their defaults: %v", err)
+	}
+}
+
+// applicationIn returns the application that a proposal deploys, or nil. The service reports a malformed proposal.
+func applicationIn(body []byte) (proposed *evidence.Application) {
+	var proposal struct {
+		Actions []struct {
+			Name string
+			Args struct{ Bundle json.RawMessage }
+		}
+	}
+	_ = json.Unmarshal(body, &proposal) // the arguments of other actions need not be objects
+	for _, action := range proposal.Actions {
+		if action.Name == "set_js_app" {
+			proposed, _ = appdiff.FromJSON(action.Args.Bundle)
+		}
+	}
+	return proposed
+}
