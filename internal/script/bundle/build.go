@@ -323,6 +323,7 @@ type metafile struct {
 		Imports []struct {
 			Path     string `json:"path"`
 			Original string `json:"original"`
+			Kind     string `json:"kind"`
 			External bool   `json:"external"`
 		} `json:"imports"`
 	} `json:"inputs"`

@@ -7,7 +7,6 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
-	"strings"
 
 	"synod/internal/script/db"
 )
@@ -34,32 +33,54 @@ var (
 	catches         = regexp.MustCompile(`\bcatch\s*[({]`)
 )
 
+// guardEnd ends an entry module. One use of atomic satisfies the build, so synod:db checks each write of a row.
+const guardEnd = `import { __requireAtomic } from "` + db.Module + `";
+__requireAtomic(%q);
+`
+
 // checkCatchers refuses an application that writes through a framework which neither the build nor atomic protects.
+// If the application uses atomic, the entry modules that import the framework get guardEnd.
 func (b *builder) checkCatchers(meta metafile, modules []Module, found *faults) {
 	if !b.writes {
 		return
 	}
 	files := map[string][]string{}
 	for file := range meta.Inputs {
-		if strings.Contains(file, "node_modules/") {
+		if isOfPackage(file) {
 			files[ownerOf(file)] = append(files[ownerOf(file)], file)
 		}
 	}
+	guarded := map[string]bool{}
 	for _, owner := range sortedKeys(files) {
+		// This reads the package's files last.
+		if b.protection.covers(owner) || remedies[owner] == "" && (!b.fetch || !b.isFramework(files[owner])) {
+			continue
+		}
+		advice := fmt.Sprintf("%s catches exceptions. If it then responds with a status below 300, the writes of the failed call are committed. "+
+			"Import atomic from %q, and %s", owner, db.Specifier, cmp.Or(remedies[owner], wrapHandlers))
 		isProtected := func(m Module) bool { return m.usesAtomic() && (owner != trpc || atomicProcedure.MatchString(m.Source)) }
-		mayCatch := remedies[owner] != "" || b.fetch
-		if !mayCatch || b.protection.covers(owner) || slices.ContainsFunc(modules, isProtected) {
+		if !slices.ContainsFunc(modules, isProtected) {
+			found.add(Fault{Text: advice}) // The line is no hint, since only the first hint is shown.
 			continue
 		}
-		// This comes last, because it reads the package's files.
-		isFramework := remedies[owner] != "" || b.isFramework(files[owner])
-		if !isFramework {
-			continue
+		for i, m := range modules {
+			if !guarded[m.Name] && b.entryImports(meta, m.Name, files[owner]) {
+				guarded[m.Name] = true
+				modules[i].Source += fmt.Sprintf(guardEnd, advice)
+			}
 		}
-		// The line is no hint, since only the first hint is shown.
-		found.add(Fault{Text: fmt.Sprintf("%s catches exceptions. If it then responds with a status below 300, the writes of the failed call are committed. "+
-			"Import atomic from %q, and %s", owner, db.Specifier, cmp.Or(remedies[owner], wrapHandlers))})
 	}
+}
+
+// entryImports reports whether a module is an entry module that imports one of some files.
+func (b *builder) entryImports(meta metafile, module string, files []string) bool {
+	reached := map[string]bool{}
+	for _, file := range b.entries {
+		if moduleName(file) == module {
+			meta.reach("src/"+file, reached)
+		}
+	}
+	return slices.ContainsFunc(files, func(file string) bool { return reached[file] })
 }
 
 // isFramework reports whether the files of a package both catch exceptions and make responses.

@@ -208,6 +208,8 @@ func ownerOf(file string) string {
 	return "package " + parts[0]
 }
 
+func isOfPackage(file string) bool { return strings.Contains(file, "node_modules/") }
+
 func (n needs) onlyDateParser() bool {
 	return len(n.features) == 1 && n.features[0].Name == webapi.DateParser
 }

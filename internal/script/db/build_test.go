@@ -108,5 +108,13 @@ func TestBuildRefusesAFrameworkThatItCannotProtect(t *testing.T) {
 		s.Post("/app/f", nil).ExpectBody("done")
 		s.deploy(t, console(t, `const t = table("t", { key: ["id"] })`))
 		s.eval(`t.size`).ExpectBody("0")
+
+		// Another handler has the line, and this one lacks it. Jobs need none.
+		s.deploy(t, build(t, with("atomic, job", `handle)); export const other = `+line+`
+			export const fill = job({}, () => void t.put({ id: 2 })); void ((0`)))
+		s.Post("/app/f", nil).Expect(500)
+		s.step("fill").ExpectBody(ended)
+		s.deploy(t, console(t, `const t = table("t", { key: ["id"] })`))
+		s.eval(`t.list().items`).ExpectBody(`[{"id":2}]`)
 	}
 }

@@ -13,6 +13,21 @@ let isDispatching = false
 /** The number of synchronous savepoints that have not ended. */
 let synchronousDepth = 0
 
+/** Why rows may be written only in atomic, and what to do. */
+let requirement: string | undefined
+
+/** An entry module ends with a call of this, if it imports a framework that the build cannot protect. */
+export function requireAtomic(why: string | undefined): void {
+  requirement = why
+}
+
+export function refuseUnprotectedWrite(): void {
+  if (requirement === undefined || synchronousDepth > 0 || levels.length > 1) return
+  const error = new TypeError(`A row is written outside atomic. ${requirement}`)
+  void Promise.reject(error) // The framework may catch the error, but not the unhandled rejection.
+  throw error
+}
+
 export function atomic(action: () => unknown): unknown {
   checkType('The argument of atomic', action, 'function')
   if (!(action instanceof AsyncFunction)) return runAtOnce(action)

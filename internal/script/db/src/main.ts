@@ -1,5 +1,5 @@
 // Only code that the build or a tool generates uses the names with underscores.
-export { atomic } from './atomic'
+export { atomic, requireAtomic as __requireAtomic } from './atomic'
 export { describe as __describe } from './describe'
 export { endpoint } from './endpoint'
 export { Conflict, DbError, Invalid, NewerRow, NotReady, StaleCursor } from './errors'

@@ -1,5 +1,6 @@
 // The two endpoints under /synod/jobs.
 import type { Reply } from 'synod:db'
+import { requireAtomic } from './atomic'
 import { ChangedDefault } from './defaults'
 import type { Definition } from './definition'
 import { errorReply } from './errors'
@@ -12,6 +13,7 @@ const JOB_NAME = /^[\w$][\w.$-]{0,199}$/
 
 /** literalNames are the names of tables that anybody can read in the bundle. */
 export function jobRoutes(literalNames: string[]) {
+  requireAtomic(undefined) // No framework calls a job.
   const jobs = collectJobs(literalNames)
   return {
     list(): Reply {

@@ -20,8 +20,8 @@ const OLD_PLACE = ccf.strToBuf('place')
 
 /**
  * - ready: all rows have the right shares.
- * - unverified: it was ready for the same source, but other modules have changed. It can be read. The job still looks
- *   at all rows, in case one of those modules changes a value that its functions use.
+ * - unverified: it was ready for the same source, but other modules have changed. It can be read. The build has found
+ *   no way for them to change what its functions return. As a second line of defence, the job looks at all rows.
  * - building: rows may have wrong shares or none, or a unique index may have duplicates.
  */
 type Status = 'ready' | 'unverified' | 'building'
@@ -50,7 +50,7 @@ export interface State {
   key: string | undefined
   /** The format for which no row needs an upgrade. */
   upgraded: string | undefined
-  /** For functions: the digest of the module that declares the table, with its imports. Else that of the application. */
+  /** For functions: the digest of the module that declares the table, with its imports, or else of the application. */
   source: string | undefined
   /** Those of the code, as JSON. They have been recorded; see defaults.ts. */
   defaults: string | undefined

@@ -28,9 +28,13 @@ let code: string | undefined
 /** The digest of the source file that is being evaluated, and of all that it imports. */
 let module: string | undefined
 
-/** The build calls this before the code of each source file, and without a digest after the last one. */
-export function noteModule(digest?: string): void {
+/** How another file changes a value that the tables of this one use. */
+let changeFromOutside: string | undefined
+
+/** The build calls this before the code of a source file. Without a digest, its tables depend on all of the code. */
+export function noteModule(digest?: string, change?: string): void {
   module = digest
+  changeFromOutside = change
 }
 
 /** Each entry module ends with a call of this. */
@@ -42,6 +46,12 @@ export function noteCode(digest: string): void {
 
 export function table(name: string, options: Options): Table<unknown, unknown, string, string> {
   const definition = define(name, options)
+  if (definition.hasFunctions && changeFromOutside) {
+    throw new TypeError(
+      `${changeFromOutside}, which this table's functions use, so its indexes and sums could be wrong. ` +
+        'Give it its value where it is declared, or store the value in each row.',
+    )
+  }
   prepareState(definition, code, module)
   declaredTables.add(definition)
   const { rows, layout } = definition

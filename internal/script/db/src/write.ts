@@ -1,5 +1,5 @@
 // Writes of rows. All that can fail comes before the first write to the store, so a handler may catch any error.
-import { atomic } from './atomic'
+import { atomic, refuseUnprotectedWrite } from './atomic'
 import { forgetMendedDuplicates } from './check'
 import { exactJSON, kindOf } from './checks'
 import type { Definition } from './definition'
@@ -22,6 +22,7 @@ type Mode = 'insert' | 'put'
 const ROWS_AT_ONCE = 100
 
 export function writeRow(table: Definition, input: unknown, mode: Mode): unknown {
+  refuseUnprotectedWrite()
   const json = exactJSON(table.validate(input))
   const row = JSON.parse(json)
   const state = loadState(table)
@@ -33,6 +34,7 @@ export function writeRow(table: Definition, input: unknown, mode: Mode): unknown
 
 export function writeRows(table: Definition, inputs: unknown, mode: Mode): void {
   if (!Array.isArray(inputs)) throw new TypeError(`${mode}Many needs an array of rows, not ${kindOf(inputs)}.`)
+  refuseUnprotectedWrite()
   if (inputs.length === 0) return
   atomic(() => {
     const state = loadState(table)
@@ -87,6 +89,7 @@ function judgeAndWrite(table: Definition, state: State, row: unknown, json: stri
 }
 
 export function deleteRow(table: Definition, key: Hex): boolean {
+  refuseUnprotectedWrite()
   const state = loadState(table)
   requireKey(table, state, key)
   const keyBytes = bytesOf(key)
