@@ -50,7 +50,7 @@ func FetchIdentity(ctx context.Context, rawURL string, timeout time.Duration) (*
 	if err != nil {
 		return nil, fmt.Errorf("service URL: %w", err)
 	}
-	resp, err := (&http.Client{Transport: web, CheckRedirect: transport.KeepTLS, Timeout: timeout}).Do(req)
+	resp, err := (&http.Client{Transport: web, CheckRedirect: refuseRedirect, Timeout: timeout}).Do(req)
 	if err != nil {
 		return nil, err
 	}
@@ -64,6 +64,12 @@ func FetchIdentity(ctx context.Context, rawURL string, timeout time.Duration) (*
 		return nil, fmt.Errorf("network: %s is not a node of a service (status %d)", rawURL, resp.StatusCode)
 	}
 	return identityOf(&network, resp.TLS.PeerCertificates[0])
+}
+
+// refuseRedirect is needed because nothing has authenticated the server, which could send the caller to any host
+// that it can reach. Each node responds to this request itself.
+func refuseRedirect(*http.Request, []*http.Request) error {
+	return errors.New("the server redirects, so it is not a node of a service: check the address")
 }
 
 // identityOf checks that the node's certificate was signed by the service that the node

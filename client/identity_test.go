@@ -1,22 +1,20 @@
 package client
 
 import (
-	"fmt"
 	"net/http"
-	"net/http/httptest"
 	"strings"
 	"testing"
 	"time"
 )
 
-func TestIdentityIsNotFetchedWithoutTLS(t *testing.T) {
+func TestIdentityIsNotFetchedThroughARedirect(t *testing.T) {
 	s := newService(t)
-	plain := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
-		_, _ = fmt.Fprintf(w, `{"service_status":"Open","service_certificate":%q}`, s.cert)
-	}))
-	defer plain.Close()
-	srv := s.only("http/1.1", http.RedirectHandler(plain.URL, http.StatusTemporaryRedirect).ServeHTTP)
-	if _, err := FetchIdentity(t.Context(), srv.URL, time.Minute); err == nil || !strings.Contains(err.Error(), "without TLS") {
-		t.Errorf("got %v, want a refusal of the redirect to an address without TLS", err)
+	other := s.only("http/1.1", func(http.ResponseWriter, *http.Request) { t.Error("the redirect was followed") })
+	for _, target := range []string{other.URL, strings.Replace(other.URL, "https", "http", 1)} {
+		srv := s.only("http/1.1", http.RedirectHandler(target, http.StatusTemporaryRedirect).ServeHTTP)
+		_, err := FetchIdentity(t.Context(), srv.URL, time.Minute)
+		if err == nil || !strings.Contains(err.Error(), "the server redirects") {
+			t.Errorf("got %v, want a refusal of the redirect to %s", err, target)
+		}
 	}
 }
