@@ -21,6 +21,7 @@ import { SignContent, SignDetails } from './content'
 import { Elsewhere } from './elsewhere'
 import { useLasting } from './lasting'
 import { useOnlyCopy } from './only_copy'
+import { useOperatorVote } from './operator_vote'
 import { SignerChoice, useSigner } from './signer'
 import { acceptOwn, keepAnchor, prepare, sendSigned, signHere, type Prepared, type ToSign } from './message'
 import { useReason } from './reason'
@@ -105,7 +106,8 @@ function Signing({
   )
   const mayFavour = what?.kind === 'ballot' && readBallot(what.text)?.vote !== 'against'
   const onlyCopy = useOnlyCopy(network, what?.kind === 'proposal' ? what.text : mayFavour ? subject : undefined)
-  const ready = complete && !disabled && !onlyCopy.refused ? prepared.value : undefined
+  const operatorVote = useOperatorVote(network, what?.kind === 'proposal' ? what.text : undefined)
+  const ready = complete && !disabled && !onlyCopy.refused && !operatorVote.refused ? prepared.value : undefined
   const signature = made && made.of === ready ? made.signature : undefined
   const about = useSubject(network, prepared.last?.message, subject)
   const accepting = useAccepting(network, prepared.last?.message, subject, key)
@@ -216,6 +218,7 @@ function Signing({
       <ProposalMargins network={network} text={what?.kind === 'proposal' && !pending ? what.text : undefined} />
       {lasting.warning}
       {onlyCopy.choice}
+      {operatorVote.choice}
       {(canAccept || what?.kind === 'ballot') && <p className="muted">A vote cannot be changed. {accepting.note}</p>}
       {fields}
       {prepared.last && <SignDetails prepared={prepared.last}>{by.keys.length === 1 && choice}</SignDetails>}

@@ -6,7 +6,8 @@ import { propose } from '../intents'
 import { SignDialog } from './dialog'
 import { toSign, type ToSign } from './message'
 
-const { previewDraft } = vi.hoisted(() => ({ previewDraft: vi.fn() }))
+const { previewDraft, run } = vi.hoisted(() => ({ previewDraft: vi.fn(), run: vi.fn(async () => false) }))
+vi.mock('../trust/tasks', async real => ({ ...(await real()), run }))
 vi.mock('../api/governance', () => ({ previewDraft }))
 vi.mock('../api/live', () => ({ useLostAt: () => 0 }))
 vi.mock('../network/rights', () => ({ useRefused: () => ({}) }))
@@ -45,6 +46,24 @@ test('a failed preview is shown, and does not block the vote', async () => {
   const [, after] = await dialogs('set_constitution')
   expect(after).toContain('No node responds.')
   expect(after).not.toMatch(WAITS)
+})
+
+test('a constitution that may give the operator a vote needs a choice', async () => {
+  previewDraft.mockResolvedValue({ lasting: [] })
+  const ASKS = 'Propose it all the same'
+  const ONLY_WAITS = /disabled[^>]*>Propose only/
+  const [unchecked, harmless] = await dialogs('set_constitution')
+  expect(unchecked).toMatch(ONLY_WAITS)
+  expect(harmless).not.toMatch(ONLY_WAITS)
+  expect(harmless).not.toContain(ASKS)
+  run.mockResolvedValueOnce(true).mockRejectedValueOnce(new Error('No node responds.'))
+  for (const said of ['would give the operator of the nodes a vote', 'Cannot check whether the operator']) {
+    const [, after] = await dialogs('set_constitution')
+    expect(after).toContain(said)
+    expect(after).toContain(ASKS)
+    expect(after).toMatch(WAITS)
+    expect(after).toMatch(ONLY_WAITS)
+  }
 })
 
 test('a proposal or a vote that removes the only copy of some history needs a choice', () => {

@@ -115,6 +115,7 @@ export interface Seen {
 
 export interface Known {
   key: string // without a policy, '' stands for the key that the node names
+  lineage?: string[] // the keys that the network has had before
   named?: boolean
   seen: Record<string, Seen> // by service key
   hardware: boolean
@@ -195,6 +196,7 @@ export interface RulesUpgrade {
 
 interface Tasks {
   upgradeRules(input: { proposal: string }): RulesUpgrade | null
+  givesOperatorAVote(input: { proposal: string }): boolean
   notes(input: { about: { service: string; id: string; digest: string }; list: NoteList }): NoteSummary
   makeTrustFile(input: { service: string; base?: string; afresh?: boolean }): NewFile
   addCode(input: { trustFile: string; policy: string }): string

@@ -57,6 +57,8 @@ func (r *round) run() (any, error) {
 		return withInput(r, checkCharter)
 	case "upgradeRules":
 		return withInput(r, upgradeRules)
+	case "givesOperatorAVote":
+		return withInput(r, givesOperatorAVote)
 	case "makeTrustFile":
 		return withInput(r, makeTrustFile)
 	case "addCode":

@@ -34,6 +34,10 @@ func upgradeRules(r *round, in upgradeInput) (*upgradeOutput, error) {
 	return &upgradeOutput{upgrade, upgrade.Text}, nil
 }
 
+func givesOperatorAVote(r *round, in upgradeInput) (bool, error) {
+	return tally.GivesOperatorAVote(context.Background(), r.governance, []byte(in.Proposal))
+}
+
 // governance is a tally.Reader.
 func (r *round) governance(_ context.Context, path string, out any) (err error) {
 	path = govwire.Path(path)
