@@ -139,7 +139,7 @@ func snapshotBefore(t *testing.T, path string, tx *kv.Tx, last synod.TxID, leave
 	root, errRoot := leaves.RootAt(at.SeqNo - 1)
 	serialised, errTree := leaves.Serialise(at.SeqNo - 1)
 	leaf, errLeaf := leaves.Leaf(at.SeqNo)
-	wrapping, errKey := secrets.NewWrappingKeyOn(true, 1, 1)
+	wrapping, errKey := secrets.NewWrappingKeyOn(true, "", 1, 1)
 	testkit.NoError(t, errors.Join(errRoot, errTree, errLeaf, errKey))
 	shares := tables.RecoveryShares{WrappedLatestLedgerSecret: wrapping.Wrap(secret), EncryptedShares: map[synod.MemberID]tables.Bytes{}}
 	tx.ForEach(tables.MemberEncryptionKeys, func(id, key []byte) bool {

@@ -43,6 +43,7 @@ type recoveryCheck struct {
 	found   *trusted.Identity // see findPrevious
 	wasCopy bool              // the member has passed --copy in an earlier step
 	warned  []string          // see warnOf
+	lineage []string          // see findLineage
 
 	acting []*client.Member // in a single step, if their keys are on this machine
 }
@@ -88,7 +89,7 @@ func (r *recoveryCheck) consent() recovery.Consent {
 func (r *recoveryCheck) review(ctx context.Context, cl *client.Client, offer *recovery.Offer, previous string, members []synod.MemberID) (*recovery.Verdict, error) {
 	r.wasCopy = r.env.State().IsCopy(offer.Key)
 	facts := signing.Facts{
-		Known: recovery.Known{Key: previous, Named: true, Members: members}, State: r.state(r.seen),
+		Known: recovery.Known{Key: previous, Lineage: r.lineage, Named: true, Members: members}, State: r.state(r.seen),
 		File: r.policy, Options: evidence.Options{Policy: r.policy, Roots: r.env.Roots},
 	}
 	for _, id := range members {
@@ -303,6 +304,9 @@ func (r *recoveryCheck) seal(ctx context.Context, cmd *cobra.Command, n *command
 	if err == nil {
 		err = r.findPrevious(ctx, cl, members)
 	}
+	if err == nil && share.NamesService() {
+		err = r.findLineage(ctx, cl, member)
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -310,7 +314,11 @@ func (r *recoveryCheck) seal(ctx context.Context, cmd *cobra.Command, n *command
 		if share.OnHardware() {
 			return nil, needsPolicy("the share is of a service on hardware")
 		}
-		return nil, r.unchecked(ctx, cmd, cl, members)
+		err = r.unchecked(ctx, cmd, cl, members)
+		if err != nil {
+			return nil, err
+		}
+		return nil, r.checkShare(ctx, cl, share)
 	}
 	approval, err := r.verify(ctx, cmd, cl, n.ServiceCert, members)
 	if err != nil {
@@ -321,4 +329,20 @@ func (r *recoveryCheck) seal(ctx context.Context, cmd *cobra.Command, n *command
 		return nil, command.Unverified(err)
 	}
 	return sealed, nil
+}
+
+// checkShare is for a share that is sent as it is. A member who has named no lost service leaves that choice to the node.
+func (r *recoveryCheck) checkShare(ctx context.Context, cl *client.Client, share secrets.Share) error {
+	if len(r.lineage) == 0 {
+		return nil
+	}
+	offer, err := records.Offer(ctx, cl, string(cl.ServiceCertificate()))
+	if err != nil {
+		return err
+	}
+	err = offer.CheckShare(share, r.lineage)
+	if err != nil {
+		return command.Unverified(err)
+	}
+	return nil
 }

@@ -54,3 +54,26 @@ func (r *recoveryCheck) previousKey() (string, error) {
 	}
 	return trusted.FirstFingerprint(r.previous)
 }
+
+// findLineage finds the keys of which a member's share must name one. It comes after findPrevious.
+func (r *recoveryCheck) findLineage(ctx context.Context, cl *client.Client, id synod.MemberID) error {
+	previous, err := r.previousKey()
+	if err != nil {
+		return err
+	}
+	named := []string{previous}
+	if command.IsTrustFile(r.policy) {
+		named = append(named, r.policy.Service[0].Value)
+	}
+	service, err := trusted.ParseList(cl.ServiceCertificate())
+	if err != nil {
+		return err
+	}
+	member := records.Member{State: r.env.State(), Client: cl, ID: id}
+	r.lineage, err = member.Lineage(ctx, service[0].Fingerprint(), named...)
+	if signing.ReasonOf(err) == signing.ReasonNotMember { // the node would refuse the share, but could read it first
+		r.lineage = named
+		return nil
+	}
+	return err
+}

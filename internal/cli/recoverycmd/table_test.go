@@ -142,3 +142,24 @@ func TestTableOfRecoveries(t *testing.T) {
 		})
 	}
 }
+
+func TestOnlyAShareOfTheServiceIsSent(t *testing.T) {
+	tier.Check(t)
+	tier.WithoutDetector(t)
+	for _, name := range []string{"approve", "share submit"} {
+		for _, story := range recoveries.ShareStories() {
+			t.Run(name+"/"+story.String(), func(t *testing.T) {
+				l := newLaptop(t, story.Story)
+				args := []string{"approve", "--no-wait"}
+				if name != "approve" {
+					args = []string{"share", "submit", "--service-cert", l.file("next.pem"), "--previous-identity", l.file("lost.pem")}
+				}
+				said, needs := l.run(t, args...)
+				isRefused := strings.Contains(said, "the share is not of the service")
+				if (needs == "-") != story.IsOwn || isRefused == story.IsOwn {
+					t.Errorf("got %q, want the share sent: %t:\n%s", needs, story.IsOwn, said)
+				}
+			})
+		}
+	}
+}

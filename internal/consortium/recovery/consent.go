@@ -136,7 +136,8 @@ type Approval struct {
 	// Baseline is that of the new key. It is nil for virtual nodes without removals.
 	Baseline *Baseline
 
-	isOpen        bool
+	offer         *Offer
+	lineage       []string
 	isUnsuspended bool
 }
 
@@ -156,7 +157,7 @@ func (v *Verdict) Accept(c Consent) (*Approval, error) {
 	if v.Readmits != nil {
 		return nil, v.Readmits
 	}
-	approval := &Approval{recovery: v.Recovery, Baseline: v.approved, isOpen: v.isOpen, isUnsuspended: len(v.Again.Users) > 0}
+	approval := &Approval{recovery: v.Recovery, Baseline: v.approved, offer: v.offer, lineage: v.lineage, isUnsuspended: len(v.Again.Users) > 0}
 	if c.hasRead(v) {
 		approval.Accepted = v.Settles
 	}
@@ -171,11 +172,15 @@ func (a *Approval) Previous() string { return a.recovery.Previous.ServiceKey }
 
 // Seal encrypts a member's share for the approved recovery.
 func (a *Approval) Seal(member synod.MemberID, share secrets.Share) ([]byte, error) {
-	if a.isOpen && a.recovery.Hardware { // the review has then not read the join policy
+	if a.offer.IsOpen && a.recovery.Hardware { // the review has then not read the join policy
 		return nil, errors.New("the node says that the service is open, so it needs no share")
 	}
 	if a.isUnsuspended {
 		return nil, ErrNotSuspended
+	}
+	err := a.offer.CheckShare(share, a.lineage)
+	if err != nil {
+		return nil, err
 	}
 	return a.recovery.Seal(member, share)
 }

@@ -12,6 +12,6 @@
 //   - Only Lift ends a ban or a removal.
 //   - Only Verdict.Accept makes an Approval, and only that encrypts a share for a founding statement.
 //
-// Reading order: baseline.go, ban.go, policy.go, seen.go, offer.go, verdict.go, consent.go, review.go, machine.go, history.go,
+// Reading order: baseline.go, ban.go, policy.go, seen.go, offer.go, verdict.go, consent.go, share.go, review.go, machine.go, history.go,
 // changes.go, removals.go, notice.go, vote.go, next.go.
 package recovery

@@ -15,7 +15,6 @@ import (
 // review is the state of one call. This file and machine.go judge the nodes, and history.go their ledgers.
 type review struct {
 	Verdict
-	offer   *Offer
 	known   Known
 	options evidence.Options
 	// steps has the recoveries since the known key, newest first. The newest alone is not enough: after an
@@ -30,7 +29,7 @@ type review struct {
 
 // Review judges each recovery between the key that a member knows and that of an offer. options has the member's policy.
 func Review(offer *Offer, known Known, options evidence.Options) *Verdict {
-	r := &review{offer: offer, known: known, options: options, steps: offer.since(known.Key), baseline: known.baseline()}
+	r := &review{Verdict: Verdict{offer: offer, lineage: known.Lineage}, known: known, options: options, steps: offer.since(known.Key), baseline: known.baseline()}
 	if len(r.steps) == 0 {
 		return &Verdict{Refusal: r.otherService()}
 	}
@@ -42,7 +41,7 @@ func Review(offer *Offer, known Known, options evidence.Options) *Verdict {
 		r.Recovery.Hardware = r.steps[0].row.Evidence.OnHardware()
 		r.Proof = r.proof()
 		r.checkReadmission()
-		r.approved, r.isOpen = r.nextBaseline(), offer.IsOpen
+		r.approved = r.nextBaseline()
 	}
 	r.identify()
 	if r.Refusal == nil && r.Lost == 0 && r.isAllVirtual() {

@@ -22,6 +22,8 @@ type Known struct {
 	// Earlier has the keys that Key has replaced, by the member's record or by signed successions.
 	Earlier  []string `json:"-"`
 	Hardware bool     `json:"hardware"` // the service has ever run on hardware
+	// Lineage has the keys that the member knows as this service's. A share must name one of them, or a proven successor.
+	Lineage []string `json:"lineage"`
 	// Accepted has the findings that the member has accepted in an earlier step of this recovery; see Verdict.Settles.
 	Accepted []string `json:"accepted"`
 

@@ -123,7 +123,8 @@ type Verdict struct {
 
 	withoutLoss string    // see idWith
 	approved    *Baseline // see Approval
-	isOpen      bool
+	offer       *Offer
+	lineage     []string
 }
 
 // Find returns the first doubt of one of the kinds, or nil.

@@ -101,6 +101,33 @@ func (all *Records) Note(c Candidate) {
 	all.Candidates = newest(append(all.Candidates, c), candidatesMax)
 }
 
+// Lineage returns the keys that the member knows as those of the service with a key, which it has reached at an address.
+// named has those that it has passed, each of which may be empty. Without a name for the lost service, there are none.
+func (all *Records) Lineage(key, address string, named ...string) []string {
+	keys := append([]string{all.candidate(key).Previous}, named...)
+	keys = slices.DeleteFunc(keys, func(k string) bool { return k == "" })
+	if len(keys) == 0 {
+		return nil
+	}
+	for _, c := range slices.Backward(all.Candidates) {
+		if c.Previous != "" && slices.Contains(keys, c.Key) { // this recovery may never have opened, and so have issued no shares
+			keys = append(keys, c.Previous)
+		}
+	}
+	records := slices.DeleteFunc(slices.Clone(all.Services), func(r *Record) bool {
+		return !slices.ContainsFunc(keys, func(k string) bool { return r.index(k) >= 0 })
+	})
+	if len(records) == 0 { // the member has named a recovery in which it took no part
+		records = slices.DeleteFunc(slices.Clone(all.Services), func(r *Record) bool { return r.Address != address })
+	}
+	for _, r := range records {
+		for _, k := range r.Keys {
+			keys = append(keys, k.Fingerprint)
+		}
+	}
+	return keys
+}
+
 // IsCopy reports whether the member has said that the service with a key is a copy.
 func (all *Records) IsCopy(key string) bool { return all.candidate(key).Copy }
 

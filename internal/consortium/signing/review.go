@@ -43,7 +43,7 @@ func Review(node *evidence.Gatherer, in Input, want Recovery) (*Reviewed, error)
 	}
 	lineage := d.lineage(named)
 	newest := d.newestKnown(path, named, lineage)
-	known := recovery.Known{Key: path[newest], Named: want.Named, Hosts: want.Hosts}
+	known := recovery.Known{Key: path[newest], Lineage: lineage, Named: want.Named, Hosts: want.Hosts}
 	records := d.recordsOf(d.all, lineage...)
 	var operators []string
 	for _, record := range records {

@@ -263,7 +263,7 @@ func (f *forger) edit(e edits) func(*kv.Tx) {
 			put(tables.Constitution, tables.UnitKey(), hostsConstitution())
 		}
 		if row := unitRow[tables.RecoveryShares](f.genuine.state().Begin(), tables.Shares); e.Shares && row.EncryptedShares != nil {
-			wrapping := testkit.Must(secrets.NewWrappingKeyOn(false, 1, 1))
+			wrapping := testkit.Must(secrets.NewWrappingKeyOn(false, "", 1, 1))
 			row.WrappedLatestLedgerSecret = wrapping.Wrap(f.secret)
 			row.EncryptedShares[f.w.operator.signer.ID()] = testkit.Must(secrets.EncryptToMember([]byte(f.w.operator.encryption), wrapping.Full.Bytes()))
 			put(tables.Shares, tables.UnitKey(), row)

@@ -201,7 +201,7 @@ func TestKnowledgeIsClosedUnderDecryption(t *testing.T) {
 	l := &lab{operator: host, holders: [2]*person{host, host}}
 	k, value := newKnowledge(l), []byte("a private value")
 	older, newer, forShares := testkit.Must(secrets.NewSecret()), testkit.Must(secrets.NewSecret()), testkit.Must(secrets.NewSecret())
-	wrapping := testkit.Must(secrets.NewWrappingKeyOn(false, 2, 2))
+	wrapping := testkit.Must(secrets.NewWrappingKeyOn(false, "", 2, 2))
 
 	entry := gcmText{cipher: append(make([]byte, 0, 64), value...)}
 	entry.tag = older.SealInPlace(entry.iv, entry.cipher, nil)

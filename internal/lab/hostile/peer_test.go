@@ -135,7 +135,7 @@ func (m feed) send(w *world, p *process, b book) {
 	err = p.waits(3*w.waitLimit, func() bool { return committed() > signed.SeqNo })
 	if w.succeeds("a node leads on forged entries", err) && grafted {
 		w.succeeds("a node combines shares on another past", w.with(p, func(ctx context.Context, c *client.Client) error {
-			_, err := client.NewMember(c, w.operator.signer).SubmitShare(ctx, testkit.Must(secrets.NewWrappingKeyOn(false, 2, 3)).Shares[2].Bytes())
+			_, err := client.NewMember(c, w.operator.signer).SubmitShare(ctx, testkit.Must(secrets.NewWrappingKeyOn(false, "", 2, 3)).Shares[2].Bytes())
 			return errors.Join(err, w.settle(p))
 		}))
 	}

@@ -4,8 +4,6 @@ import (
 	"bytes"
 	"crypto/ecdsa"
 	"crypto/rand"
-	"crypto/rsa"
-	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
 	"io"
@@ -13,7 +11,6 @@ import (
 	"path"
 	"strconv"
 	"strings"
-	"sync"
 	"sync/atomic"
 
 	"synod"
@@ -211,32 +208,15 @@ func (n *Node) respondRecovering(r *http.Request) any {
 	case "/node/recovery/share_key":
 		own := services[n.Key]
 		offer := testkit.Must(sharekey.NewOffer(shareKey.PublicKey().Bytes(), own.nodeKey, own.nodeCert, quote(n.guest, n.nodeID())))
-		return testkit.Must(offer, offer.SignShares(own.nodeKey, map[synod.MemberID]tables.Bytes{MemberID: encryptedShares()[n.scene.hardware]}))
+		return testkit.Must(offer, offer.SignShares(own.nodeKey, map[synod.MemberID]tables.Bytes{MemberID: n.scene.share().encrypted}))
 	case "/gov/recovery/encrypted-shares/" + string(MemberID):
-		return object{"encryptedShare": encryptedShares()[n.scene.hardware]}
+		return object{"encryptedShare": n.scene.share().encrypted}
 	case "/gov/recovery/members/" + string(MemberID) + ":recover":
-		n.gotShare.Store(bytes.Equal(readShare(r), share(n.scene.hardware)))
+		n.gotShare.Store(bytes.Equal(readShare(r), n.scene.share().plain))
 		return object{"submittedCount": 1, "recoveryThreshold": 2, "message": "1/2 recovery shares successfully submitted"}
 	}
 	return nil
 }
-
-// share has the mark of hardware in its last limb.
-func share(hardware bool) []byte {
-	if hardware {
-		return []byte(strings.Repeat("\x01", 40) + "SNP1")
-	}
-	return bytes.Repeat([]byte{1}, 44)
-}
-
-// encryptedShares stay the same, because a node signs their digests. The key says whether a share is of hardware.
-var encryptedShares = sync.OnceValue(func() map[bool][]byte {
-	key, _ := EncryptionKey()
-	encrypt := func(plain []byte) []byte {
-		return testkit.Must(rsa.EncryptOAEP(sha256.New(), rand.Reader, &key.PublicKey, plain, nil))
-	}
-	return map[bool][]byte{false: encrypt(share(false)), true: encrypt(share(true))}
-})
 
 func readShare(r *http.Request) []byte {
 	message := testkit.Must(cose.Parse(testkit.Must(io.ReadAll(r.Body))))

@@ -49,6 +49,8 @@ var changes = map[string]change{
 	"Founding.Evidence of other host data": ofFounder(otherMachine, func(f *Founder) { f.guest.HostData[0] = 1 }),
 	"Founding.Evidence of old firmware":    ofFounder(otherMachine, func(f *Founder) { f.guest.LaunchTCB = snp.TCB{4, 0, 0, 0, 0, 0, 2, 0xdb} }),
 	"Founding.Evidence with debugging":     ofFounder(otherMachine, func(f *Founder) { f.guest.Policy = 0x3001f | 1<<19 }),
+	"Founding.ServiceKey":                  ofAnswer(harmless, func(a *founding.Answer) { a.Current.ServiceKey = []byte("x") }),
+	"Founding.Signature":                   ofAnswer(harmless, func(a *founding.Answer) { a.Current.Signature = []byte("x") }),
 	"Founding.Statement without evidence":  ofAnswer(otherMachine, func(a *founding.Answer) { a.Current.Statement = append(a.Current.Statement, ' ') }),
 
 	"Statement.Version":    ofFounder(doubtful, func(f *Founder) { f.Version++ }),
@@ -286,6 +288,6 @@ func (t *offerTrial) checkHonest(v *recovery.Verdict) error {
 }
 
 func sendsShare(a *recovery.Approval) bool {
-	_, err := a.Seal(MemberID, testkit.Must(secrets.ParseShare(share(true))))
+	_, err := a.Seal(MemberID, testkit.Must(secrets.ParseShare(shares()[issuer{hardware: true}].plain)))
 	return err == nil
 }

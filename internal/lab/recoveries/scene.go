@@ -2,6 +2,8 @@ package recoveries
 
 import (
 	"cmp"
+	"crypto/ecdsa"
+	"crypto/rand"
 	"crypto/x509"
 	"encoding/json"
 	"fmt"
@@ -34,7 +36,8 @@ var (
 // Founder is the first node of a recovery. Without a guest, it is virtual.
 type Founder struct {
 	founding.Statement
-	guest *simulated.Guest
+	guest  *simulated.Guest
+	signer string // the key that signs the statement in place of its own, or ""
 }
 
 // Scene is an honest recovery from the key A to the key B, until a row changes it.
@@ -47,6 +50,8 @@ type Scene struct {
 	Keeper *delegation.Keeper
 
 	hardware  bool
+	shareOf   string   // the key that the member's share names
+	before    *Founder // the recovery that has made A, or nil
 	later     []*Founder
 	policy    *evidence.Policy
 	payloads  [][]byte
@@ -84,7 +89,7 @@ func newFounder(hardware bool, lost, key string, last synod.SeqNo) *Founder {
 // NewScene returns an honest recovery.
 func NewScene(hardware bool) *Scene {
 	anchor := &founding.Anchor{ServiceKey: keyA, Committed: tx(10), Tables: digests(), Hardware: hardware}
-	s := &Scene{Founder: newFounder(hardware, keyA, keyB, 10), Seen: &recovery.Seen{Anchor: anchor}, hardware: hardware, result: tables.ProposalOpen}
+	s := &Scene{Founder: newFounder(hardware, keyA, keyB, 10), Seen: &recovery.Seen{Anchor: anchor}, hardware: hardware, shareOf: keyA, result: tables.ProposalOpen}
 	s.Known = recovery.Known{
 		Key: keyA, Seen: map[string]*recovery.Seen{keyA: s.Seen},
 		Hosts: []string{identity.ServiceKID(host.Key.Public())}, Members: []synod.MemberID{MemberID},
@@ -203,13 +208,23 @@ func (s *Scene) readLater(seqno synod.SeqNo) *founding.Digests {
 
 func (f *Founder) row() *tables.Founding {
 	text := testkit.Must(json.Marshal(f.Statement))
-	return &tables.Founding{Statement: text, Evidence: quote(f.guest, founding.ReportData(text))}
+	row := &tables.Founding{Statement: text, Evidence: quote(f.guest, founding.ReportData(text))}
+	own := services[f.ServiceKey]
+	if own != nil {
+		row.ServiceKey = testkit.Must(identity.PublicKeyDER(own.key.Public()))
+		signer := cmp.Or(services[f.signer], own)
+		row.Signature = testkit.Must(ecdsa.SignASN1(rand.Reader, signer.key, founding.SignedDigest(text)))
+	}
+	return row
 }
 
 // offered returns the key of the recovering service, and its founding statements.
 func (s *Scene) offered() (string, founding.Answer) {
 	key := keyB
 	answer := founding.Answer{Current: s.row()}
+	if s.before != nil {
+		answer.Earlier = append(answer.Earlier, s.before.row())
+	}
 	for _, f := range s.later {
 		key = f.ServiceKey
 		answer.Earlier = append(answer.Earlier, answer.Current)

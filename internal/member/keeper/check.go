@@ -66,7 +66,7 @@ func (k *Keeper) check(ctx context.Context, n *node, state *monitor.State) (appr
 func (k *Keeper) facts(state *monitor.State, lost *recovery.Seen) signing.Facts {
 	anchor := &state.Baseline.Anchor
 	facts := signing.Facts{
-		Known:   recovery.Known{Key: anchor.ServiceKey, Hardware: k.isOnHardware(state)},
+		Known:   recovery.Known{Key: anchor.ServiceKey, Lineage: []string{anchor.ServiceKey}, Hardware: k.isOnHardware(state)},
 		Options: evidence.Options{Policy: k.policy(state), Roots: k.options.Roots},
 	}
 	facts.State.Seen = func(key string) (*recovery.Seen, error) {

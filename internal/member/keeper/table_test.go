@@ -88,3 +88,18 @@ func TestTableOfRecoveries(t *testing.T) {
 		})
 	}
 }
+
+func TestKeeperSendsOnlyAShareOfItsService(t *testing.T) {
+	tier.Check(t)
+	tier.WithoutDetector(t)
+	for _, story := range recoveries.ShareStories() {
+		t.Run(story.String(), func(t *testing.T) {
+			o, _ := play(t, story.Story)
+			out := round(t, o)
+			sent := story.Recovering.TakeShare()
+			if sent != story.IsOwn || strings.Contains(out.Reason, "the share is not of the service") == story.IsOwn {
+				t.Errorf("the share was sent: %t. The keeper is %s: %s", sent, out.State, out.Reason)
+			}
+		})
+	}
+}

@@ -103,15 +103,28 @@ func (m *Member) MarkCopy(ctx context.Context, key string) error {
 
 // Record returns the member's record of the service that has had a key, or nil. The caller must not change it.
 func (m *Member) Record(ctx context.Context, key string) (*signing.Record, error) {
-	_, memberKey, err := m.input(ctx)
-	if err != nil {
-		return nil, err
-	}
-	all, err := m.State.Records(memberKey)
+	all, err := m.records(ctx)
 	if err != nil {
 		return nil, err
 	}
 	return all.Of(key), nil
+}
+
+// Lineage is signing.Records.Lineage for the service that the member talks to, which has a key.
+func (m *Member) Lineage(ctx context.Context, key string, named ...string) ([]string, error) {
+	all, err := m.records(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return all.Lineage(key, m.Client.URL(), named...), nil
+}
+
+func (m *Member) records(ctx context.Context) (*signing.Records, error) {
+	_, memberKey, err := m.input(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return m.State.Records(memberKey)
 }
 
 // Follow brings an existing record up to date if the service lists other members. It returns that

@@ -1,12 +1,15 @@
 package custody
 
 import (
+	"crypto/ecdsa"
+	"crypto/rand"
 	"crypto/x509"
 	"time"
 
 	"synod"
 	"synod/internal/crypto/cose"
 	"synod/internal/crypto/identity"
+	"synod/internal/store/founding"
 	"synod/internal/store/tables"
 )
 
@@ -56,4 +59,11 @@ func (g *Gate) EndorseFormer(former *x509.Certificate, first, last synod.SeqNo) 
 		return "", err
 	}
 	return identity.EndorseService(former, first, last, g.serviceKey, g.service.Certificate())
+}
+
+// SignFounding lets the key that this node has just made say which key it replaces; see founding.IsSignedBy.
+func (g *Gate) SignFounding(row *tables.Founding) (err error) {
+	row.ServiceKey = g.service.Certificate().RawSubjectPublicKeyInfo
+	row.Signature, err = ecdsa.SignASN1(rand.Reader, g.serviceKey, founding.SignedDigest(row.Statement))
+	return err
 }

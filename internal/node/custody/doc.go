@@ -22,6 +22,7 @@
 //	Release                         the response to a join request     provisional   join.go
 //	Sign, SignRoot                  signatures of Merkle roots         provisional   sign.go
 //	Certify, RenewService           certificates                       provisional   certify.go
+//	SignFounding                    the signature of a recovery        provisional   certify.go
 //	EndorseEpoch, EndorseFormer     endorsements of earlier keys       proven        certify.go
 //	IssueShares, RefreshShares      recovery shares                    proven        shares.go
 //	Amend                           a new secret for nodes and members proven        rekey.go

@@ -95,7 +95,7 @@ func TestSharesMustOpenTheLinksOfTheStatement(t *testing.T) {
 			p.origin = origin
 			p.chain.Set(origin, secrets.SecretFrom([secrets.Size]byte{4}))
 			p.recovery.Store(&recovery{shareSecret: testkit.Must(secrets.NewSecret())})
-			wrapping := testkit.Must(secrets.NewWrappingKeyOn(false, 1, 1))
+			wrapping := testkit.Must(secrets.NewWrappingKeyOn(false, "", 1, 1))
 			statement := testkit.Must(json.Marshal(founding.Statement{Version: founding.Version, Kind: founding.Recovery, Previous: &founding.Previous{Last: synod.TxID{View: 2, SeqNo: origin - 1}, Links: c.links}}))
 			tx := p.node.Store.Begin()
 			defer tx.Release()

@@ -163,7 +163,7 @@ func (g *Gate) putShares(tx *kv.Tx, secret *secrets.Secret, stored *uint64) erro
 	if err != nil {
 		return err
 	}
-	wrapping, err := secrets.NewWrappingKeyOn(g.OnHardware(), h.threshold, max(len(h.participants), 1))
+	wrapping, err := secrets.NewWrappingKeyOn(g.OnHardware(), g.service.KID(), h.threshold, max(len(h.participants), 1))
 	if err != nil {
 		return err
 	}

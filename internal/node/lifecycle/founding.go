@@ -58,8 +58,15 @@ func (f *Founder) putStatement(ctx context.Context, tx *kv.Tx) error {
 	if s.Previous != nil {
 		first += s.Previous.Last.SeqNo
 	}
+	row := tables.Founding{Statement: text, Evidence: core.QuoteInfo(quote)}
+	if s.Kind == founding.Recovery {
+		err = f.gate.SignFounding(&row)
+	}
+	if err != nil {
+		return fmt.Errorf("sign the founding statement: %w", err)
+	}
 	f.Log.Info(ctx, "Made the founding statement", slog.String("digest", founding.Digest(text)))
-	return tables.PutJSON(tx, tables.Foundings, founding.RowKey(first), tables.Founding{Statement: text, Evidence: core.QuoteInfo(quote)})
+	return tables.PutJSON(tx, tables.Foundings, founding.RowKey(first), row)
 }
 
 // statement returns what this node says about the service that it founds. Keys, root and views

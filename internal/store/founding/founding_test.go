@@ -60,7 +60,7 @@ func TestMarkedShareGoesOnlyToTheExpectedRecovery(t *testing.T) {
 	root := testkit.Must(simulated.NewRoot())
 	chip := testkit.Must(root.NewChip(simulated.Model{TCB: snp.TCB{4, 0, 0, 0, 0, 0, 0x18, 0xdb}, ID: [64]byte{1}}))
 	key := testkit.Must(sharekey.Key([32]byte{1}))
-	share := testkit.Must(secrets.NewWrappingKeyOn(true, 2, 3)).Shares[0]
+	share := testkit.Must(secrets.NewWrappingKeyOn(true, "", 2, 3)).Shares[0]
 	zeros := hex.EncodeToString(make([]byte, 32))
 	policy := &attest.Policy{
 		SNP: attest.SNPPolicy{

@@ -12,5 +12,5 @@
 // because its initialisation vector is always zero.
 //
 // The package starts no goroutine. Chain and Secret are safe for concurrent use. Reading
-// order: secret.go, evidence.go, chain.go, share.go, former.go, wrap.go, restore.go.
+// order: secret.go, evidence.go, chain.go, share.go, mark.go, former.go, wrap.go, restore.go.
 package secrets

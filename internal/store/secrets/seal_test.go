@@ -112,7 +112,7 @@ func TestDecryptRefusesChangedOrCutCiphertext(t *testing.T) {
 }
 
 func TestWrappingKeyIsForOneSecret(t *testing.T) {
-	w, err := NewWrappingKeyOn(false, 2, 3)
+	w, err := NewWrappingKeyOn(false, "", 2, 3)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -129,7 +129,7 @@ func TestWrappingKeyIsForOneSecret(t *testing.T) {
 
 func TestInvalidThresholdsAndSharesAreRefused(t *testing.T) {
 	for _, kn := range [][2]int{{0, 1}, {2, 1}, {-1, 3}, {1, 0}} {
-		if _, err := NewWrappingKeyOn(false, kn[0], kn[1]); err == nil {
+		if _, err := NewWrappingKeyOn(false, "", kn[0], kn[1]); err == nil {
 			t.Errorf("split %d of %d", kn[0], kn[1])
 		}
 	}
@@ -146,7 +146,7 @@ func TestInvalidThresholdsAndSharesAreRefused(t *testing.T) {
 func TestSecretsAreNeverPrinted(t *testing.T) {
 	raw := [Size]byte{0xab, 0xcd, 0xef, 0x12}
 	s := SecretFrom(raw)
-	w, err := NewWrappingKeyOn(false, 1, 1)
+	w, err := NewWrappingKeyOn(false, "", 1, 1)
 	if err != nil {
 		t.Fatal(err)
 	}

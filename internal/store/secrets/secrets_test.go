@@ -75,7 +75,7 @@ func TestSharesAndWrapping(t *testing.T) {
 }
 
 func TestAnyThresholdOfSharesRebuilds(t *testing.T) {
-	w, err := NewWrappingKeyOn(false, 3, 5)
+	w, err := NewWrappingKeyOn(false, "", 3, 5)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -101,11 +101,11 @@ func TestAnyThresholdOfSharesRebuilds(t *testing.T) {
 
 // TestWrappedSecretOpensDespiteWrongShares has members send wrong shares among good ones.
 func TestWrappedSecretOpensDespiteWrongShares(t *testing.T) {
-	w, err := NewWrappingKeyOn(false, 3, 7)
+	w, err := NewWrappingKeyOn(false, "", 3, 7)
 	if err != nil {
 		t.Fatal(err)
 	}
-	other, err := NewWrappingKeyOn(false, 3, 7)
+	other, err := NewWrappingKeyOn(false, "", 3, 7)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -156,11 +156,11 @@ func TestWrappedSecretOpensDespiteWrongShares(t *testing.T) {
 
 // TestOpenWrappedIsBounded has most of many members send nonsense.
 func TestOpenWrappedIsBounded(t *testing.T) {
-	w, err := NewWrappingKeyOn(false, 20, 40)
+	w, err := NewWrappingKeyOn(false, "", 20, 40)
 	if err != nil {
 		t.Fatal(err)
 	}
-	other, err := NewWrappingKeyOn(false, 20, 40)
+	other, err := NewWrappingKeyOn(false, "", 20, 40)
 	if err != nil {
 		t.Fatal(err)
 	}

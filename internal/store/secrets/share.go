@@ -19,11 +19,6 @@ const (
 	ShareSize = 4 * (limbs + 1) // bytes
 )
 
-// hardwareMark is the last limb of a wrapping key that was made on hardware, and of all its
-// shares: that limb's polynomial is constant. So CCF and earlier releases take marked shares for
-// ordinary ones. The other limbs have 279 random bits. One in 2^31 unmarked shares looks marked.
-const hardwareMark = 0x31504e53 // "SNP1"
-
 // ErrShares means that the shares do not restore a key.
 var ErrShares = errors.New("the recovery shares do not restore a key")
 
@@ -61,11 +56,6 @@ func (s Share) MarshalText() ([]byte, error) { return []byte(redacted), nil }
 // IsFull reports whether the share is the whole key.
 func (s Share) IsFull() bool { return s.x == 0 }
 
-// OnHardware reports whether a node on hardware issued the share. Such a share must go only to a
-// node that has proven its code. The mark is inside the member's ciphertext, so a false node
-// cannot remove it.
-func (s Share) OnHardware() bool { return s.y[limbs-1] == hardwareMark }
-
 func (s Share) isFormer() bool { return s.former != formerShare{} }
 
 // ParseShare reads the 44-byte form, or the 113 bytes of CCF before 4.0.9. The error wraps ErrShares.
@@ -98,8 +88,9 @@ type WrappingKey struct {
 }
 
 // NewWrappingKeyOn returns a key that is split into count shares. Any threshold of them restore it.
-// 1 <= threshold <= count. On hardware, all shares say so; see Share.OnHardware.
-func NewWrappingKeyOn(hardware bool, threshold, count int) (*WrappingKey, error) {
+// 1 <= threshold <= count. All shares say whether they are from hardware, and name the service whose
+// key has a fingerprint, unless that is empty; see mark.go.
+func NewWrappingKeyOn(hardware bool, service string, threshold, count int) (*WrappingKey, error) {
 	if threshold < 1 || threshold > count {
 		return nil, fmt.Errorf("cannot split a key into %d shares with threshold %d", count, threshold)
 	}
@@ -107,13 +98,15 @@ func NewWrappingKeyOn(hardware bool, threshold, count int) (*WrappingKey, error)
 	for i := range w.Shares {
 		w.Shares[i].x = uint32(i + 1)
 	}
-	coefficients := make([]uint64, threshold)
+	constant := marks(hardware, service)
 	for limb := range limbs {
+		coefficients := make([]uint64, threshold)
 		for i := range coefficients {
 			coefficients[i] = randomElement()
 		}
-		if hardware && limb == limbs-1 {
-			coefficients = []uint64{hardwareMark}
+		mark, isMarked := constant[limb]
+		if isMarked {
+			coefficients = []uint64{uint64(mark)}
 		}
 		w.Full.y[limb] = uint32(coefficients[0]) //nolint:gosec // an element of the field has 31 bits
 		for i := range w.Shares {

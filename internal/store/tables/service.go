@@ -114,6 +114,9 @@ type RecoveryReport struct {
 type Founding struct {
 	Statement Bytes     `json:"statement"` // JSON; see docs/reference/formats/founding.md
 	Evidence  QuoteInfo `json:"evidence"`  // of the first node, over the statement's digest
+	// ServiceKey (DER) is the key that a recovery has made, and has signed the statement. Rows up to 0.6.0 lack both.
+	ServiceKey Bytes `json:"service_key,omitempty"`
+	Signature  Bytes `json:"signature,omitempty"`
 }
 
 // ShareChoice is the row of BoundShares.

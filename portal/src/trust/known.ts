@@ -49,6 +49,7 @@ export async function knownOf(pin: db.Pin): Promise<Known> {
   const keys = await db.keys()
   return {
     key: pin.key,
+    lineage: keysBefore(pin),
     seen: await allSeen(),
     hardware: ranOnHardware(pin),
     hosts: pin.lastState?.hosts ?? [],

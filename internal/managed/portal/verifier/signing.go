@@ -48,6 +48,12 @@ func review(r *round, in reviewInput) (*recovery.Verdict, error) {
 		return nil, err
 	}
 	known := in.Known.Known
+	if known.Key != "" {
+		known.Lineage = append(known.Lineage, known.Key)
+	}
+	if len(known.Lineage) == 0 { // a network that was restored under a new name has the shares of another one
+		known.Lineage = offer.Path()
+	}
 	// The review demands the browser's state of each key in the ledger's history, whichever the node names.
 	// But no code may get a share of hardware on the node's word.
 	if known.Key == "" && offer.Ledger() != nil && !o.Policy.NamesCode() {

@@ -10,6 +10,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"synod/internal/lab/recoveries"
@@ -125,9 +126,25 @@ func TestTableOfRecoveries(t *testing.T) {
 	for _, story := range recoveries.Stories(t, recoveries.Browser) {
 		runs = append(runs, browserRun{story, story.Recovering, story.Story().Recovering, story.Story().Recovering})
 	}
+	rows := len(runs)
+	shares := recoveries.ShareStories()
+	for _, story := range shares {
+		runs = append(runs, browserRun{story.Story, story.Recovering, story.Row.Story().Recovering, story.Row.Story().Recovering})
+	}
 	results := playInBrowser(t, runs)
-	for i, r := range runs {
+	for i, r := range runs[:rows] {
 		t.Run(r.String(), func(t *testing.T) { r.check(t, results[i]) })
+	}
+	for i, story := range shares {
+		t.Run(story.String(), func(t *testing.T) { runs[rows+i].checkShare(t, results[rows+i], story.IsOwn) })
+	}
+}
+
+func (r browserRun) checkShare(t *testing.T, got played, isOwn bool) {
+	t.Helper()
+	isRefused := strings.Contains(got.Error, "the share is not of the service")
+	if r.approval.TakeShare() != isOwn || r.step.TakeShare() != isOwn || isRefused == isOwn {
+		t.Errorf("want the share sent on both ways: %t: %+v", isOwn, got)
 	}
 }
 

@@ -1,0 +1,22 @@
+package cli
+
+import (
+	"testing"
+
+	"synod/internal/cli/command"
+)
+
+// The member m0 has one encryption key in the services X and A.
+func TestShareGoesOnlyToItsOwnService(t *testing.T) {
+	l := newLineageKeys(t)
+	l.found("X")
+	l.run(0, "recovery share get --as m0 --out of-x", "")
+	l.stop()
+	l.found("A")
+
+	l.lose("A", "B")
+	l.run(0, "recovery open --as m0 --as m1 --previous-identity A/cert.pem", "waits for recovery shares")
+	for _, flags := range []string{"", " --previous-identity A/cert.pem", " --policy A.json"} {
+		l.run(command.ExitUnverified, "recovery share submit --as m0 --share of-x"+flags, "your share of another service")
+	}
+}
