@@ -68,7 +68,8 @@
   /* @action set_workload
   {
     "title": "Let this code get the listed secrets",
-    "description": "Each machine that proves that it runs this code gets these secrets, if their owners consent too. It can then do anything with them, so build the code yourself, and compare both digests. This replaces a workload of the same name, and lasts until the next recovery.",
+    "summary": "The workload {name} may get {secrets}, if each secret's owner consents too. It is any {platform} machine whose virtual machine has the digest {measurement}, whose initdata has the digest {host_data}, and whose firmware is at least {minimum_firmware}. This code can do anything with the secrets, so build it yourself, and compare both digests.",
+    "description": "This replaces a workload of the same name, and lasts until the next recovery.",
     "required": ["name", "secrets", "platform", "measurement", "host_data", "minimum_firmware"],
     "properties": {
       "name": { "title": "Workload", "type": "string", "maxLength": 63, "examples": ["training"] },
@@ -120,7 +121,7 @@
   /* @action remove_workload
   {
     "title": "Release no more secrets to a workload",
-    "description": "It keeps the secrets that it has got, so their owners must replace them.",
+    "summary": "The workload {name} gets no more secrets. It keeps those that it has got, so their owners must replace them.",
     "required": ["name"],
     "properties": { "name": { "title": "Workload", "type": "string", "maxLength": 63, "examples": ["training"] } }
   }

@@ -63,6 +63,8 @@ type review struct {
 	ProposerName string                    `json:"proposerName,omitempty"`
 	Notes        *notes.Summary            `json:"notes"`
 	Elsewhere    notecmd.Elsewhere         `json:"otherProposals,omitzero"`
+	// Summaries say what the constitution's own actions mean with their arguments, in the constitution's words.
+	Summaries []string `json:"summaries,omitempty"`
 	// Upgrade is set if the proposal is exactly that of synod constitution upgrade.
 	Upgrade *tally.Upgrade `json:"upgrade,omitempty"`
 	// Warnings say which hosts of seats could read all data, which history would leave with a node, and which would be deleted.
@@ -98,6 +100,7 @@ func readReview(ctx context.Context, env *command.Env, cl *client.Client, id str
 	r := &review{Result: propose.ResultOf(prop), Actions: actionsOf(body), Upgrade: electorate.UpgradeIn(body), env: env, read: read, body: body, names: namesIn(electorate)}
 	r.described = propdiff.DescribedIn(electorate.Constitution)
 	r.Title = r.described.TitleAt(ctx, read, body, r.names)
+	r.Summaries = summariesOf(r.described, body)
 	r.Warnings = propdiff.HostWarningsAt(ctx, read, body)
 	if r.State == client.ProposalOpen {
 		r.removal = history.CheckRemoval(ctx, cl, body)
@@ -142,6 +145,7 @@ func (r *review) print(ctx context.Context, w io.Writer, full bool) error {
 	if err != nil {
 		return err
 	}
+	r.printSummaries(w)
 	if !r.Removed {
 		_, _ = fmt.Fprint(w, notecmd.SourceLines(r.Notes, r.body), r.Elsewhere.Lines())
 	}

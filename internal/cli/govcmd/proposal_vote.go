@@ -146,6 +146,7 @@ func confirmVote(ctx context.Context, env *command.Env, cmd *cobra.Command, cl *
 	side := map[string]string{client.BallotFor: "for", client.BallotAgainst: "against"}[ballot]
 	// A long difference may have scrolled the title, the statements, the check code, the warning and the votes out of sight.
 	cmd.PrintErr("\n", notecmd.SourceLines(r.Notes, r.body), r.Elsewhere.Lines())
+	r.printSummaries(env.Stderr)
 	propose.ShowCheckCodes(ctx, env, env.Stderr, r.read, r.body)
 	propose.ShowServiceCode(env, cl, r.body)
 	printField(env.Stderr, "warning", r.removal.Warning)

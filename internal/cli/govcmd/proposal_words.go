@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/json"
 	"fmt"
+	"io"
 	"maps"
 	"regexp"
 	"slices"
@@ -12,6 +13,7 @@ import (
 
 	"synod/internal/cli/command"
 	"synod/internal/member/propdiff"
+	"synod/internal/store/tables"
 )
 
 // actionInWords returns a sentence for an action, and a line for each of its values. Only the bundle of an application
@@ -26,7 +28,8 @@ func (r *review) actionInWords(action any, raw json.RawMessage) string {
 	}
 	var out strings.Builder
 	sentence := r.described.Title(fmt.Appendf(nil, `{"actions":[%s]}`, raw), r.names)
-	fmt.Fprintf(&out, "%s (%s)\n", sentence, fieldName(name))
+	realName := " (" + fieldName(name) + ")" // the title of a described action ends with it already
+	out.WriteString(strings.TrimSuffix(sentence, realName) + realName + "\n")
 	for _, key := range slices.Sorted(maps.Keys(args)) { // every argument is shown
 		bundle, isObject := args[key].(map[string]any)
 		if name == "set_js_app" && key == "bundle" && isObject {
@@ -37,6 +40,23 @@ func (r *review) actionInWords(action any, raw json.RawMessage) string {
 		out.WriteString(valueLines("  "+fieldName(key), cut(args[key])))
 	}
 	return out.String()
+}
+
+func summariesOf(described propdiff.Described, body []byte) (summaries []string) {
+	actions, _ := tables.ProposedActions(body) // an unreadable proposal has none
+	for _, a := range actions {
+		summary := described.Summary(a)
+		if summary != "" {
+			summaries = append(summaries, summary)
+		}
+	}
+	return summaries
+}
+
+func (r *review) printSummaries(w io.Writer) {
+	for _, summary := range r.Summaries {
+		printField(w, "means", summary)
+	}
 }
 
 // valueLines has a line for each text, number and empty value in a JSON value. Texts keep their quotation marks,

@@ -5,7 +5,7 @@
 // before the proposal is decided. Changes that only nodes can make, such as new shares and
 // certificates, are listed without their content.
 //
-// Title and Facts say in words what a proposal does and what it changes.
+// Title, Summary and Facts say in words what a proposal does and what it changes.
 //
 // Reading order: state.go (the copy), preview.go, undo.go, retention.go, title.go, facts.go.
 package propdiff

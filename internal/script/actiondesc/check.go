@@ -10,7 +10,7 @@ import (
 
 // keywords are those that forms know (portal/src/propose/shape.ts), with the JSON types of their values.
 var keywords = map[string]string{
-	"$schema": "string", "$comment": "string", "title": "string", "description": "string",
+	"$schema": "string", "$comment": "string", "title": "string", "description": "string", "summary": "string",
 	"type": "string", "enum": "array", "default": "", "examples": "array",
 	"minimum": "number", "maximum": "number", "exclusiveMinimum": "number", "exclusiveMaximum": "number",
 	"minLength": "number", "maxLength": "number", "format": "string", "pattern": "string",
@@ -67,6 +67,15 @@ func (d Description) check(faults []Fault, schema map[string]any, path []string)
 		}
 	}
 	properties, _ := schema["properties"].(map[string]any)
+	summary, _ := schema["summary"].(string)
+	if summary != "" && (len(path) > 0 || d.Summary() == "") {
+		fault("summary", "is not shown", fmt.Sprintf("put it beside the action's title, with at most %d characters", summaryMax))
+	}
+	for _, p := range Placeholder.FindAllString(summary, -1) {
+		if properties[p[1:len(p)-1]] == nil {
+			fault("summary", fmt.Sprintf("has %.80s, which is not in properties", p), "correct the name, or describe it")
+		}
+	}
 	for _, name := range required(schema) {
 		if properties[name] == nil {
 			fault("required", fmt.Sprintf("has %.80q, which is not in properties", name), "correct the name, or describe it")

@@ -10,10 +10,11 @@ import (
 )
 
 const (
-	countMax = 200      // descriptions in a constitution
-	sizeMax  = 32 << 10 // bytes of one
-	depthMax = 24       // of its JSON
-	titleMax = 60       // characters
+	countMax   = 200      // descriptions in a constitution
+	sizeMax    = 32 << 10 // bytes of one
+	depthMax   = 24       // of its JSON
+	titleMax   = 60       // characters
+	summaryMax = 500      // characters
 )
 
 // Description is what a constitution says about one action.
@@ -100,6 +101,18 @@ func depth(v any) (n int) {
 		}
 	}
 	return n + 1
+}
+
+// Placeholder matches the name of an argument in a summary, with its braces.
+var Placeholder = regexp.MustCompile(`\{\w+\}`)
+
+// Summary returns the sentences that voters read, with their placeholders, or "".
+func (d Description) Summary() string {
+	text, _ := d.Schema["summary"].(string)
+	if utf8.RuneCountInString(text) > summaryMax {
+		return ""
+	}
+	return text
 }
 
 // Required returns the names of the required arguments, in their order.

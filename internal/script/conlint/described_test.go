@@ -16,6 +16,7 @@ func TestFaultsOfDescriptionsHaveTheirLines(t *testing.T) {
   "tags": {"type": "array", "items":
     {"type": "text"}}},
  "required": ["titel"],
+ "summary": "It is then {titl}.",
  "description": 7}
 */
 /* @action renam {"title": "Rename"} */
@@ -29,14 +30,14 @@ func TestFaultsOfDescriptionsHaveTheirLines(t *testing.T) {
 	}
 	want := map[int]string{
 		1: "described again at d.js:2", 2: `"title" is optional`, 5: `"properties.title.maxLenght" is not a supported`,
-		6: "of type string", 8: `is "text"`, 9: `has "titel"`, 10: "of type number", 12: "validate does not know it",
-		13: "built-in", 16: "not JSON",
+		6: "of type string", 8: `is "text"`, 9: `has "titel"`, 10: "has {titl}", 11: "of type number",
+		13: "validate does not know it", 14: "built-in", 17: "not JSON",
 	}
 	for _, f := range r.Findings {
 		if f.File != "d.js" {
 			continue
 		}
-		if want[f.Line] == "" || !strings.Contains(f.What, want[f.Line]) || (f.Severity == Error) != (f.Line == 12 || f.Line == 16) {
+		if want[f.Line] == "" || !strings.Contains(f.What, want[f.Line]) || (f.Severity == Error) != (f.Line == 13 || f.Line == 17) {
 			t.Errorf("unexpected: %+v", f)
 		}
 		delete(want, f.Line)

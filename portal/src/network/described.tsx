@@ -6,6 +6,7 @@ import { isSameName, own, readDescriptions, type Descriptions } from '../descrip
 import type { Action } from '../intents'
 import { partQuery } from '../propose/present'
 import { replacementTitle } from '../replacement'
+import { summaryOf } from '../summary'
 import { isKnown, lineOf, sentenceOf, titleOf } from '../titles'
 import { Mark, plain } from '../ui/ui'
 import { replacementAsShown, useReplacement } from './replacement'
@@ -91,9 +92,11 @@ export function ActionHeading({ network, action, names }: Named & { action: Acti
 export function ActionDescription({ network, action }: { network: string; action: Action }) {
   const description = useDescriptions(network, !isKnown(action.name)).data?.get(action.name)
   if (!description) return null
+  const summary = summaryOf(description, action.args)
   const about = lineOf(description.description, 300)
   return (
     <>
+      {summary && <p className="described">“{summary}”</p>}
       {about && <p className="described">“{about}”</p>}
       <p className="hint">
         The managed service reports this description. The constitution’s code decides what <code>{action.name}</code>{' '}
