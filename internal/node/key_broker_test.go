@@ -7,7 +7,6 @@ import (
 	"crypto/rand"
 	"crypto/rsa"
 	"crypto/sha256"
-	"encoding/binary"
 	"encoding/hex"
 	"encoding/json"
 	"encoding/pem"
@@ -23,6 +22,7 @@ import (
 	"synod/client"
 	"synod/constitutions"
 	"synod/internal/crypto/attest/simulated"
+	"synod/internal/lab/fakesnp"
 	"synod/internal/lab/testkit"
 	"synod/internal/lab/testkit/preparedkeys"
 	"synod/internal/lab/testkit/tier"
@@ -124,29 +124,6 @@ func (w workload) want(s *service, text string) {
 	}
 }
 
-func byteValues(b []byte) []int {
-	values := make([]int, len(b))
-	for i := range b {
-		values[i] = int(b[i])
-	}
-	return values
-}
-
-// sevFields returns the report of a simulated Milan, as the crate sev writes it.
-func sevFields(r []byte) object {
-	tcb := object{"bootloader": r[0x38], "tee": r[0x39], "snp": r[0x3e], "microcode": r[0x3f]}
-	fields := object{
-		"version": r[0], "policy": binary.LittleEndian.Uint64(r[8:]), "sig_algo": r[0x34], "cpuid_fam_id": r[0x188], "cpuid_mod_id": r[0x189], "cpuid_step": r[0x18a],
-		"report_data": byteValues(r[0x50:0x90]), "measurement": byteValues(r[0x90:0xc0]), "host_data": byteValues(r[0xc0:0xe0]), "chip_id": byteValues(r[0x1a0:0x1e0]),
-		"current_tcb": tcb, "reported_tcb": tcb, "committed_tcb": tcb, "launch_tcb": tcb, "current": object{}, "committed": object{},
-		"signature": object{"r": byteValues(r[0x2a0:0x2e8]), "s": byteValues(r[0x2e8:0x330])},
-	}
-	for _, name := range strings.Fields("family_id image_id id_key_digest author_key_digest report_id report_id_ma") {
-		fields[name] = []int{}
-	}
-	return fields
-}
-
 func workloadOnSNP(chip *simulated.Chip, code byte, sendsCertificates bool) workload {
 	guest := simulated.Guest{Measurement: [48]byte{code}, HostData: [32]byte{'d'}}
 	var chain []object
@@ -154,7 +131,7 @@ func workloadOnSNP(chip *simulated.Chip, code byte, sendsCertificates bool) work
 	for _, name := range []string{"VCEK", "ASK", "ARK"} {
 		var block *pem.Block
 		block, rest = pem.Decode(rest)
-		chain = append(chain, object{"cert_type": name, "data": byteValues(block.Bytes)})
+		chain = append(chain, object{"cert_type": name, "data": fakesnp.ByteValues(block.Bytes)})
 	}
 	if !sendsCertificates {
 		chain = nil
@@ -162,7 +139,7 @@ func workloadOnSNP(chip *simulated.Chip, code byte, sendsCertificates bool) work
 	return workload{
 		tee: "snp", key: testkit.Must(ecdsa.GenerateKey(elliptic.P256(), rand.Reader)),
 		evidence: func(data [64]byte) object {
-			return object{"attestation_report": sevFields(testkit.Must(chip.Report(guest, data))), "cert_chain": chain}
+			return object{"attestation_report": fakesnp.ReportFields(testkit.Must(chip.Report(guest, data))), "cert_chain": chain}
 		},
 		approval: object{
 			"name": "training", "secrets": []string{"bank/key/loans"}, "platform": "SNP", "minimum_firmware": object{"00a00f11": presentTCB.String()},
@@ -210,8 +187,8 @@ func TestKeyBrokerServesSignedEvidenceOnly(t *testing.T) {
 		path         string
 		endorsements []byte
 	}{
-		{bare, fmt.Sprintf("/endorsements/snp-%x-%s", chip.ID, presentTCB), chip.Endorsements()},
-		{onTDX, "/endorsements/tdx-" + simulated.Family, testkit.Must(vm.Evidence([64]byte{})).Endorsements},
+		{bare, fmt.Sprintf("/endorsements/snp-190101-%x-%s", chip.ID, presentTCB), chip.Endorsements()},
+		{onTDX, "/endorsements/tdx-" + simulated.Family + "-platform", testkit.Must(vm.Evidence([64]byte{})).Endorsements},
 	} {
 		c.want(s, "PUT /app"+c.path)
 		s.wantBroker(204, "PUT", c.path, string(c.endorsements))

@@ -79,7 +79,7 @@ describe('a release', () => {
   })
 
   test("needs the members' vote and the owner's grant", () => {
-    refused(get(undefined, 'bank/key/other'), 'vote')
+    refused(get(undefined, 'bank/key/other'), 'vote', 'bank/key/other')
     const token = attest().json().token
     expect(app.delete(`/secrets/${SECRET}/grants/${digest}`, as('bank')).status).toBe(204)
     refused(get(token), 'grant', digest)
@@ -116,11 +116,12 @@ describe('a release', () => {
     const token = attest().json().token
     const [header, , mac] = token.split('.')
     refused(get([header, attest().json().token.split('.')[1], mac].join('.')), 'token', 'has not issued')
+    for (const longer of [`${token}.${mac}`, `${header}.${token}`]) refused(get(longer), 'token', 'has not issued')
     refused(get(nonceFor()), 'token', 'it is a nonce')
     refused(get('text'), 'token')
     refused(app.get(`/kbs/v0/resource/${SECRET}`), 'token')
     app.clock.advance('6m')
-    refused(get(token), 'token', 'older than')
+    refused(get(token), 'token', 'its age is 360 seconds')
   })
 })
 
@@ -130,12 +131,17 @@ describe('evidence', () => {
     refused(attest(attestation({ hostData: '02'.repeat(32) })), 'host data', '02'.repeat(32))
     refused(attest(attestation({ tcb: 'db17000000000004' })), 'TCB version', 'db17000000000004')
     refused(attest(attestation({ platform: 'TDX' })), 'measurement', 'TDX')
-    refused(attest(attestation({ debug: true })), 'guest policy')
+    refused(attest(attestation({ debug: true })), 'guest policy', 'debug')
   })
 
   test('counts once, and only for its own key and nonce', () => {
     const sent = attestation()
-    refused(attest({ ...sent, 'runtime-data': { ...sent['runtime-data'], 'tee-pubkey': ecKey() } }), 'report data')
+    const reportData = Uint8Array.fromBase64(sent['tee-evidence'].primary_evidence.report_data).toHex()
+    refused(
+      attest({ ...sent, 'runtime-data': { ...sent['runtime-data'], 'tee-pubkey': ecKey() } }),
+      'report data',
+      reportData,
+    )
     expect(attest(sent).status).toBe(200)
     refused(attest(sent), 'nonce', 'used before')
     refused(attest({ ...sent, 'runtime-data': { ...sent['runtime-data'], nonce: nonceFor() } }), 'report data')
@@ -143,11 +149,15 @@ describe('evidence', () => {
 
   test('is refused with a weak key, or with devices', () => {
     const { e, kty, n } = ccf.crypto.pubRsaPemToJwk(ccf.crypto.generateRsaKeyPair(1024).publicKey)
-    refused(attest(attestation({}, { alg: 'RSA-OAEP-256', e, kty, n })), 'key', '2048 bits')
+    refused(attest(attestation({}, { alg: 'RSA-OAEP-256', e, kty, n })), 'key', 'it has 1024 bits')
     refused(attest(attestation({}, { alg: 'RSA1_5', e, kty, n })), 'key', 'RSA1_5')
     refused(attest(attestation({}, { ...ecKey(), y: 'A'.repeat(43) })), 'key')
     const sent = attestation()
-    refused(attest({ ...sent, 'tee-evidence': { ...sent['tee-evidence'], additional_evidence: '{}' } }), 'devices')
+    refused(
+      attest({ ...sent, 'tee-evidence': { ...sent['tee-evidence'], additional_evidence: 'nvidia' } }),
+      'devices',
+      'nvidia',
+    )
   })
 
   test('cannot make the node fill an array of any length', () => {
@@ -161,8 +171,8 @@ describe('evidence', () => {
   })
 
   test('that is malformed gets a refusal', () => {
-    refused(app.post('/kbs/v0/auth', { body: { version: '0.4.0', tee: 'constructor' } }), 'format')
-    refused(app.post('/kbs/v0/auth', { body: { version: '0.1.0', tee: 'snp' } }), 'version')
+    refused(app.post('/kbs/v0/auth', { body: { version: '0.4.0', tee: 'constructor' } }), 'format', 'constructor')
+    refused(app.post('/kbs/v0/auth', { body: { version: '0.1.0', tee: 'snp' } }), 'version', '0.1.0')
     refused(attest('no JSON'), 'request')
     refused(attest({}), 'nonce')
     for (const tee of ['snp', 'tdx']) refused(attest(attestation({}, ecKey(), nonceFor(tee))), 'report')

@@ -1,13 +1,15 @@
 // Turns the evidence of a client of Confidential Containers into what the node verifies.
-import { fromBase64url } from './bytes'
+import { fromBase64url, toHex } from './bytes'
 import { failed, reading } from './refusal'
 import { certificateName, type ReportFields, reportOf } from './snp'
 import { endorsements } from './store'
 
 function stored(name: string): ArrayBuffer {
   const row = endorsements.get(name)
-  if (!row)
-    throw failed('endorsements', `the broker has none for this CPU: send them with PUT /app/endorsements/${name}`)
+  if (!row) {
+    const advice = `a runner fetches them with synod attest endorsements, and sends them with PUT /app/endorsements/${name}`
+    throw failed('endorsements', `the broker has none for this CPU: ${advice}`)
+  }
   return fromBase64url(row.base64url)
 }
 
@@ -39,9 +41,11 @@ const FAMILY = /2a864886f84d010d01040406([0-9a-f]{12})/
 function tdx({ quote }: { quote: string }): Evidence {
   const report = Uint8Array.fromBase64(quote).buffer
   const certificate = /-----BEGIN CERTIFICATE-----([^-]+)-----END/.exec(ccf.bufToStr(report))
-  const family = certificate && FAMILY.exec(Uint8Array.fromBase64(certificate[1]).toHex())
+  const der = Uint8Array.fromBase64(certificate?.[1] ?? '').toHex()
+  const family = FAMILY.exec(der)
   if (!family) throw failed('report', "the quote lacks the CPU's certificate")
-  return { format: 'TDX', report, endorsements: stored(`tdx-${family[1]}`) }
+  const authority = der.includes(toHex(ccf.strToBuf('Intel SGX PCK Processor CA'))) ? 'processor' : 'platform'
+  return { format: 'TDX', report, endorsements: stored(`tdx-${family[1]}-${authority}`) }
 }
 
 /** A client without confidential hardware sends only its report data. Tests can add the fields of another simulated machine. */

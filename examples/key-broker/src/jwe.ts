@@ -26,12 +26,11 @@ export function publicKeyIn(sent: unknown): PublicKey {
     }
     if (kty === 'RSA' && alg === RSA) {
       const { n: modulus } = ccf.crypto.pubRsaPemToJwk(ccf.crypto.pubRsaJwkToPem({ e, kty, n })) // without leading zeros
-      if (fromBase64url(modulus as string).byteLength >= RSA_BYTES_MIN) return { alg, e, kty, n }
+      const size = fromBase64url(modulus as string).byteLength
+      if (size < RSA_BYTES_MIN) throw failed('key', `it has ${size * 8} bits: use 2048 bits or more`)
+      return { alg, e, kty, n }
     }
-    throw failed(
-      'key',
-      `it has ${JSON.stringify({ kty, alg, crv })}: use ${ECDH} on P-256 or P-521, or ${RSA} with 2048 bits or more`,
-    )
+    throw failed('key', `it has ${JSON.stringify({ kty, alg, crv })}: use ${ECDH} on P-256 or P-521, or ${RSA}`)
   })
 }
 

@@ -105,9 +105,15 @@ export const attest = kbsEndpoint(request => {
     return { runtime: { ...body['runtime-data'] }, evidence: { ...body['tee-evidence'] } }
   })
   const { jti, tee } = open<Nonce>('nonce', sent.runtime.nonce)
-  if (usedNonces.has(jti)) throw failed('nonce', 'it was used before')
-  if (sent.evidence.additional_evidence)
-    throw failed('devices', 'the broker cannot verify the evidence of devices, such as GPUs')
+  if (usedNonces.has(jti)) throw failed('nonce', `the nonce ${jti} was used before`)
+  const devices = sent.evidence.additional_evidence
+  if (devices) {
+    const found = JSON.stringify(devices).slice(0, 60)
+    throw failed(
+      'devices',
+      `the additional evidence begins ${found}, and the broker cannot verify devices, such as GPUs`,
+    )
+  }
   const key = publicKeyIn(sent.runtime['tee-pubkey'])
   // The client has hashed the canonical JSON, whose keys are sorted.
   const reportData = sha256(JSON.stringify({ 'additional-evidence': '', nonce: sent.runtime.nonce, 'tee-pubkey': key }))

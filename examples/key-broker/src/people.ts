@@ -136,8 +136,12 @@ export const listReleases = allow(['owner', 'auditor'], ({ organisation, role },
 // AMD and Intel have signed endorsements, so wrong ones can only cause refusals.
 export const endorse = allow(['runner'], (_, request) => {
   const { name } = request.pathParams
-  if (!/^(snp-[0-9a-f]{128}-[0-9a-f]{16}|tdx-[0-9a-f]{12})$/.test(name)) {
-    throw new Refusal(400, 'InvalidInput', "Use the name that the workload's refusal has: snp-CHIP-TCB or tdx-FMSPC.")
+  if (!/^(snp-[0-9a-f]{6}-[0-9a-f]{128}-[0-9a-f]{16}|tdx-[0-9a-f]{12}-(platform|processor))$/.test(name)) {
+    throw new Refusal(
+      400,
+      'InvalidInput',
+      `The name is ${JSON.stringify(name)}: use the one in the workload's refusal.`,
+    )
   }
   endorsements.put({ name, base64url: bodyOf(request) })
   return { statusCode: 204 }

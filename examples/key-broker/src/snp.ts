@@ -54,12 +54,13 @@ export function reportOf(fields: ReportFields): Uint8Array<ArrayBuffer> {
   return report
 }
 
-/** AMD issues a certificate for each chip and TCB version. */
+/** AMD issues a certificate for each chip and TCB version. synod attest endorsements reads this name. */
 export function certificateName(report: Uint8Array): string {
+  const cpu = report.slice(bytes.cpuid_fam_id, bytes.cpuid_step + 1).toHex()
   const chip = report.slice(arrays.chip_id, arrays.chip_id + 64).toHex()
   const tcb = report
     .slice(tcbs.reported_tcb, tcbs.reported_tcb + 8)
     .reverse()
     .toHex()
-  return `snp-${chip}-${tcb}`
+  return `snp-${cpu}-${chip}-${tcb}`
 }

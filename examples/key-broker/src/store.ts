@@ -51,7 +51,7 @@ export function secretNamedIn({ pathParams: { organisation, type, tag } }: Decod
     throw new Refusal(
       400,
       'InvalidInput',
-      `Each part of a secret's path needs 1 to 63 letters, digits, ".", "_" and "-".`,
+      `The path is ${JSON.stringify(pathOf(name))}, but each part needs 1 to 63 letters, digits, ".", "_" and "-".`,
     )
   }
   return name

@@ -1,4 +1,7 @@
-// Nonces and tokens are JWTs that only this service can make. So a stranger's request for a nonce stores nothing.
+// A nonce or a token is a text and its HMAC, which the node computes. So a stranger's request for a nonce stores nothing.
+//
+// Only this file verifies them, with one key and one algorithm, and before it reads any part. The text has the form of
+// a JWT only because clients of Confidential Containers look for exp in it.
 import { fromBase64url, toBase64url } from './bytes'
 import { failed, reading } from './refusal'
 import { presentStart, tokenKeys } from './store'
@@ -23,14 +26,16 @@ export function issue(kind: Kind, claims: object): string {
 /** Returns the claims that issue has got. */
 export function open<Claims>(kind: Kind, text: string): Claims {
   const key = tokenKeys.get(presentStart())
-  const [header, payload, mac] = reading(kind, () => text.split('.'))
-  const claimed = reading(kind, () => fromBase64url(mac))
-  const signed = ccf.strToBuf(`${header}.${payload}`)
-  if (!key || !ccf.symmetric.verifyHmac('SHA-256', fromBase64url(key.base64url), signed, claimed)) {
+  const end = reading(kind, () => text.lastIndexOf('.'))
+  const signed = reading(kind, () => ccf.strToBuf(text.slice(0, end)))
+  const mac = reading(kind, () => fromBase64url(text.slice(end + 1)))
+  if (!key || !ccf.symmetric.verifyHmac('SHA-256', fromBase64url(key.base64url), signed, mac)) {
     throw failed(kind, 'this service has not issued it, or has been recovered since')
   }
+  const payload = text.slice(HEADER.length + 1, end)
   const claims = ccf.bufToJsonCompatible<Claims & { aud: Kind; exp: number }>(fromBase64url(payload))
   if (claims.aud !== kind) throw failed(kind, `it is a ${claims.aud}`)
-  if (claims.exp * 1000 < Date.now()) throw failed(kind, `it is older than ${SECONDS_VALID} seconds`)
+  const age = Math.floor(Date.now() / 1000) - claims.exp + SECONDS_VALID
+  if (age > SECONDS_VALID) throw failed(kind, `its age is ${age} seconds, and the limit is ${SECONDS_VALID}`)
   return claims
 }

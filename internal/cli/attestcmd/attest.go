@@ -20,7 +20,7 @@ import (
 // NewAttest makes the command synod attest.
 func NewAttest(env *command.Env) *cobra.Command {
 	return command.NewGroup("attest", "Evidence of what nodes run: verify it, and write down what you accept",
-		newAttestPolicy(env), newAttestVerify(env))
+		newAttestEndorsements(env), newAttestPolicy(env), newAttestVerify(env))
 }
 
 // evidenceFlags are the flags of the commands that verify evidence.

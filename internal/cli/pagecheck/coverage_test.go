@@ -21,9 +21,10 @@ import (
 // ranElsewhere are commands that no script of testdata runs with success, and
 // what does.
 var ranElsewhere = map[string]string{
-	"synod bench":          "make bench: it takes minutes and the binaries of make build",
-	"synod network attach": "TestPartiesAttachTheirServers in e2e/seats",
-	"synod node":           "e2e, and every sandbox with --nodes",
+	"synod attest endorsements": "TestEndorsementsComeFromTheMakersServers in internal/cli",
+	"synod bench":               "make bench: it takes minutes and the binaries of make build",
+	"synod network attach":      "TestPartiesAttachTheirServers in e2e/seats",
+	"synod node":                "e2e, and every sandbox with --nodes",
 }
 
 // withoutFormat are commands that print no result of their own to format.
