@@ -18,9 +18,6 @@ import (
 // baseTools are on every Linux machine, so a page need not ask for them.
 var baseTools = []string{"cat", "cp", "cut", "date", "grep", "head", "sed", "sleep", "tee"}
 
-// step is a block of commands, and the output that the page shows for it, if any.
-type step struct{ commands, shown string }
-
 func TestGuidesPrintWhatTheyShow(t *testing.T) {
 	t.Parallel()
 	for _, guide := range []struct {
@@ -47,12 +44,7 @@ func TestGuidesPrintWhatTheyShow(t *testing.T) {
 					t.Errorf("the page's introduction does not ask for %s", program)
 				}
 			}
-			var steps []step
-			blocks := regexp.MustCompile("(?s)```sh\n(.*?)```\n(?:\n```text\n(.*?)```)?")
-			for _, match := range blocks.FindAllStringSubmatch(page, -1) {
-				steps = append(steps, step{commands: match[1], shown: match[2]})
-			}
-			follow(t, steps, guide.needs, guide.network)
+			follow(t, harness.Steps(page), guide.needs, guide.network)
 		})
 	}
 }
@@ -79,7 +71,7 @@ func TestTutorialReliesOnItsContext(t *testing.T) {
 func TestReadmePrintsWhatItShows(t *testing.T) {
 	t.Parallel()
 	transcript := strings.Join(harness.CodeBlocks(harness.ReadText(t, testkit.Repo("README.md")), "console"), "")
-	var steps []step
+	var steps []harness.Step
 	for _, part := range strings.Split("\n"+transcript, "\n$ ")[1:] {
 		command, shown, _ := strings.Cut(part, "\n")
 		switch {
@@ -88,15 +80,15 @@ func TestReadmePrintsWhatItShows(t *testing.T) {
 		case strings.HasPrefix(shown, "synod: "): // an error
 			command = "if " + command + "; then exit 1; fi"
 		}
-		steps = append(steps, step{commands: command + "\n", shown: shown})
+		steps = append(steps, harness.Step{Commands: command + "\n", Shown: shown})
 	}
-	follow(t, append(steps, step{commands: "synod network delete audit --yes\nkill %1\n"}), nil, "audit")
+	follow(t, append(steps, harness.Step{Commands: "synod network delete audit --yes\nkill %1\n"}), nil, "audit")
 }
 
 // follow runs the steps in one shell, whose PATH has only Synod, baseTools and needs.
-func follow(t *testing.T, steps []step, needs []string, network string) {
+func follow(t *testing.T, steps []harness.Step, needs []string, network string) {
 	t.Helper()
-	if !slices.ContainsFunc(steps, func(s step) bool { return s.shown != "" }) {
+	if !slices.ContainsFunc(steps, func(s harness.Step) bool { return s.Shown != "" }) {
 		t.Fatal("the page shows no command with its output")
 	}
 	tools := t.TempDir()
@@ -112,7 +104,7 @@ func follow(t *testing.T, steps []step, needs []string, network string) {
 	}
 	const separator = "==next-step=="
 	for _, s := range steps {
-		blocks = append(blocks, "echo "+separator+"\n"+s.commands)
+		blocks = append(blocks, "echo "+separator+"\n"+s.Commands)
 	}
 	_, out := harness.RunBlocks(t, blocks)
 	printed := strings.Split(out, separator)[1:]
@@ -120,47 +112,8 @@ func follow(t *testing.T, steps []step, needs []string, network string) {
 		t.Fatalf("%d steps have run, want %d", len(printed), len(steps))
 	}
 	for i, s := range steps {
-		if line := missingLine(s.shown, printed[i]); line != "" {
-			t.Errorf("%sdoes not print %q at its place:%s", s.commands, line, printed[i])
-		}
-	}
-}
-
-// varying matches what differs between runs: times, addresses, IDs in hex, and transaction IDs.
-var varying = regexp.MustCompile(`\d{4}-\d\d-\d\dT[\d:]+Z|127\.0\.0\.1:\d+|\b[0-9a-f]{8,}\b|\b\d+\.\d+\b`)
-
-// missingLine returns the first shown line that was not printed after those before it, or "". In a shown
-// line, "…" stands for any text, and the widths of columns do not count.
-func missingLine(shown, printed string) string {
-	normalize := func(line string) string {
-		return varying.ReplaceAllString(strings.Join(strings.Fields(line), " "), "#")
-	}
-	rest := strings.Split(printed, "\n")
-	for line := range strings.Lines(shown) {
-		want := normalize(line)
-		if want == "…" {
-			continue
-		}
-		pattern := regexp.MustCompile("^" + strings.ReplaceAll(regexp.QuoteMeta(want), "…", ".*") + "$")
-		at := slices.IndexFunc(rest, func(got string) bool { return pattern.MatchString(normalize(got)) })
-		if at < 0 {
-			return line
-		}
-		rest = rest[at+1:]
-	}
-	return ""
-}
-
-func TestOtherOutputIsNoticed(t *testing.T) {
-	const shown = "verified: entry 2.15 of 0b46a56c…\n…\nexit code 3\n"
-	for printed, want := range map[string]bool{
-		"verified:  entry 4.7 of c9e2fe78ba7c\nmore\nexit code 3\n": true,
-		"NOT verified: entry 2.15 of 0b46a56c\nexit code 3\n":       false,
-		"verified: entry 2.15 of 0b46a56c\nexit code 0\n":           false,
-		"exit code 3\nverified: entry 2.15 of 0b46a56c\n":           false,
-	} {
-		if got := missingLine(shown, printed) == ""; got != want {
-			t.Errorf("%q matches: %t, want %t", printed, got, want)
+		if line := harness.MissingLine(s.Shown, printed[i]); line != "" {
+			t.Errorf("%sdoes not print %q at its place:%s", s.Commands, line, printed[i])
 		}
 	}
 }
