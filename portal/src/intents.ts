@@ -34,7 +34,7 @@ export interface NewNetwork extends NetworkRef {
   location: string
   nodeCount: number
   zones: string[]
-  app: 'ledger' | 'sample' | 'shared-risk' | 'four-eyes' | 'registry' | 'customImage'
+  app: 'ledger' | 'sample' | 'shared-risk' | 'four-eyes' | 'registry' | 'key-broker' | 'customImage'
   ledgerType: 'Private' | 'Public'
   constitution: string // '' is the default
   ownConstitution?: boolean // the user wants another one, and may still have to give it

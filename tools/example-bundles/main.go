@@ -19,7 +19,7 @@ import (
 const out = "internal/managed/provision/built"
 
 func main() {
-	for _, t := range scaffold.Templates() {
+	for _, t := range scaffold.FirstTemplates() {
 		if err := build(t.Name); err != nil {
 			fmt.Fprintf(os.Stderr, "example %s: %s\n", t.Name, err)
 			os.Exit(1)
@@ -35,10 +35,12 @@ func build(name string) error {
 		return err
 	}
 	defer os.RemoveAll(dir)
-	if _, err := scaffold.Write(dir, scaffold.Project{Lang: scaffold.TypeScript, Name: name, Template: name}); err != nil {
-		return err
+	project := scaffold.Project{Lang: scaffold.TypeScript, Name: name, Template: name}
+	_, err = scaffold.Write(dir, project)
+	if err == nil && project.NeedsNpm() {
+		err = copyPackages(dir)
 	}
-	if err := copyPackages(dir); err != nil {
+	if err != nil {
 		return err
 	}
 	built, err := bundle.Build(dir)

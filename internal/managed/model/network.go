@@ -88,7 +88,9 @@ const (
 )
 
 // FirstApps returns the applications with which a network can start: the sample, and the examples.
-func FirstApps() []string { return []string{AppSample, "shared-risk", "four-eyes", "registry"} }
+func FirstApps() []string {
+	return []string{AppSample, "shared-risk", "four-eyes", "registry", "key-broker"}
+}
 
 // HasFirstApp reports whether the network starts with an application.
 func (d Desired) HasFirstApp() bool { return slices.Contains(FirstApps(), d.AppSourceURI) }

@@ -12,7 +12,7 @@ import (
 
 func TestEachTemplateIsAFirstApp(t *testing.T) {
 	want := []string{model.AppSample}
-	for _, template := range scaffold.Templates() {
+	for _, template := range scaffold.FirstTemplates() {
 		want = append(want, template.Name)
 	}
 	if got := model.FirstApps(); !slices.Equal(got, want) {

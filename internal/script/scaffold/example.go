@@ -24,7 +24,7 @@ func (p Project) NeedsNpm() bool {
 	return p.Template != "" && p.Template != Invoices && p.Template != KeyBroker
 }
 
-// Templates returns the templates that have a web page and actions. A managed network can start with each.
+// Templates returns the templates that have a web page and actions.
 func Templates() []Template {
 	return []Template{
 		{"shared-risk", "banks pool private data, and see only aggregates"},
@@ -33,10 +33,13 @@ func Templates() []Template {
 	}
 }
 
+var keyBroker = Template{KeyBroker, "secrets go only to code that members and their owners have approved"}
+
+// FirstTemplates returns the templates with which a managed network can start.
+func FirstTemplates() []Template { return append(Templates(), keyBroker) }
+
 func allTemplates() []Template {
-	return append(Templates(),
-		Template{Invoices, "banks finance each invoice only once: tables, jobs and a feed"},
-		Template{KeyBroker, "secrets go only to code that members and their owners have approved"})
+	return append(Templates(), Template{Invoices, "banks finance each invoice only once: tables, jobs and a feed"}, keyBroker)
 }
 
 // TemplateList describes all templates. Each line begins with a line feed.

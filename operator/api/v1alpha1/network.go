@@ -104,7 +104,7 @@ type NetworkSpec struct {
 	// +optional
 	Constitution string `json:"constitution,omitempty"`
 	// Application is the first application: none, the sample, or an example. Members deploy others.
-	// +kubebuilder:validation:Enum=none;sample;shared-risk;four-eyes;registry
+	// +kubebuilder:validation:Enum=none;sample;shared-risk;four-eyes;registry;key-broker
 	// +kubebuilder:default=none
 	// +optional
 	Application string `json:"application,omitempty"`

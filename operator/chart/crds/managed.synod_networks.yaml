@@ -96,6 +96,7 @@ spec:
                 - shared-risk
                 - four-eyes
                 - registry
+                - key-broker
                 type: string
               backup:
                 description: |-

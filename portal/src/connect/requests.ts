@@ -39,7 +39,7 @@ export const ledgerRequests = [
 ]
 
 // These respond in a new network with one of the wizard's applications.
-const firsts = ['POST /overview', 'GET /policies', 'GET /rules', 'PUT /account/{account}']
+const firsts = ['POST /overview', 'GET /policies', 'GET /rules', 'GET /workloads', 'PUT /account/{account}']
 
 const percent = (c: string) => hex(utf8(c)).replace(/../g, '%$&')
 

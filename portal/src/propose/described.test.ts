@@ -103,13 +103,19 @@ test('keywords of any type give a form', () => {
 })
 
 test('no action of the examples needs JSON', () => {
-  const files = { bridge: 'bridge', 'four-eyes': 'policies', registry: 'issuers', 'shared-risk': 'rounds' }
+  const files = {
+    bridge: 'bridge',
+    'four-eyes': 'policies',
+    'key-broker': 'workloads',
+    registry: 'issuers',
+    'shared-risk': 'rounds',
+  }
   const all = readDescriptions(
     Object.entries(files)
       .map(([dir, f]) => example(`${dir}/constitution/${f}.js`))
       .join('\n'),
   )
-  expect(all.size).toBe(10)
+  expect(all.size).toBe(12)
   for (const [name, d] of all) expect(JSON.stringify(fillDescribed(name, d, {}).fields)).not.toContain('JSON')
   expect(fillDescribed('open_round', all.get('open_round')!, { 'args/"round"': '2027-Q1' }).actions[0]).toEqual(
     JSON.parse(example('shared-risk/samples/first-round.json')).actions[1],

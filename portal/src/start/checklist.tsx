@@ -18,6 +18,7 @@ import { Icon } from '../ui/icons'
 import { Button, ProblemView, Status } from '../ui/ui'
 import { isSampleUser, type Example, type Vote } from './example'
 import { fourEyes } from './four_eyes'
+import { keyBroker } from './key_broker'
 import { useMarks, type Marks } from './marks'
 import { begin, useProgress } from './progress'
 import { registry } from './registry'
@@ -51,7 +52,7 @@ function useFacts(n: api.Network, marks?: Marks) {
     refetchInterval: q => q.state.data?.status !== 'Open' && 2000,
   })
   const endpoints = service?.endpoints
-  const example = [sharedRisk, fourEyes, registry].find(e =>
+  const example = [sharedRisk, fourEyes, registry, keyBroker].find(e =>
     e.paths.every(path => Object.hasOwn(endpoints ?? {}, path)),
   )
   const shared = members.filter(m => !isOperator(m)).length > 1
@@ -91,7 +92,7 @@ function FirstSteps({ n, trust, otherwise }: Props) {
     ...(example
       ? [
           sampleStep(example, progress, compared, () => add.isPending || add.mutate(example)),
-          pageStep(n, example, progress.data?.hasRealParty ?? !!facts?.hasUsers),
+          (example.access.guide ? guideStep : pageStep)(n, example, progress.data?.hasRealParty ?? !!facts?.hasUsers),
         ]
       : [isLedger(n) ? entryStep(n, !!marks?.verified) : appStep(n, hasApp)]),
     membersStep(n, shared),
@@ -210,6 +211,21 @@ const pageStep = (n: api.Network, example: Example, done: boolean): Step => ({
     <a className="button" href={`${originOf(n)}/app/`} target="_blank" rel="noreferrer">
       Open the application
     </a>
+  ),
+})
+
+const guideStep = (n: api.Network, example: Example, done: boolean): Step => ({
+  name: 'Take part yourself',
+  text: (
+    <>
+      Create a key on your machine, and <Admit n={n} example={example} />, with {example.access.hint}.
+    </>
+  ),
+  done,
+  action: (
+    <Link className="button" href={example.access.guide!}>
+      Read the guide
+    </Link>
   ),
 })
 

@@ -30,7 +30,8 @@ export interface Example {
   promise: string // what the sample shows
   effect: string // on real data
   remains: string // after the removal
-  access: { action: string; label: string; hint: string } // for the key that a person creates in the application
+  // access is for the key that a person creates in the application, or by a guide if the application has no web page.
+  access: { action: string; label: string; hint: string; guide?: string }
   // participation fills the forms of all that a first real user needs, where the action of access is not enough.
   participation?(network: string, name: string): Promise<Prefilled>
   parties: string[] // each gets a key
@@ -55,7 +56,13 @@ export async function send(n: api.Network, target: string, body?: object, key?: 
     'content-type': signed ? 'application/cose' : 'application/json',
   })
   const bytes = signed ? (body as Bytes) : utf8(body ? JSON.stringify(body) : '')
-  const r = await callOnce(n, { method: body ? 'POST' : 'GET', target, headers, body: bytes }, key)
+  return await call(n, { method: body ? 'POST' : 'GET', target, headers, body: bytes }, key)
+}
+
+// call is send for any request.
+export async function call(n: api.Network, request: Parameters<typeof callOnce>[1], key?: Held): Promise<Bytes> {
+  const { target } = request
+  const r = await callOnce(n, request, key)
   if (r.status >= 300)
     throw new Error(`${target} has responded with status ${r.status}: ${plain(text(r.body).slice(0, 400))}`)
   if (r.cut) throw new Error(`The response to ${target} is incomplete.`)

@@ -213,8 +213,12 @@ export function Wizard() {
               {n.app === 'ledger' && <LedgerType n={n} set={set} />}
               {!['ledger', 'sample', 'customImage'].includes(n.app) && (
                 <p className="hint">
-                  This example has a page for its users.{' '}
-                  <a href={`/portal/docs/examples/${n.app}/README`} target="_blank" rel="noreferrer">
+                  {n.app !== 'key-broker' && 'This example has a page for its users. '}
+                  <a
+                    href={`/portal/docs/${n.app === 'key-broker' ? 'develop/workloads' : `examples/${n.app}/README`}`}
+                    target="_blank"
+                    rel="noreferrer"
+                  >
                     Read how it works
                   </a>
                   .
