@@ -88,5 +88,5 @@ func TestEndorsementsComeFromTheMakersServers(t *testing.T) {
 			t.Errorf("early: %t: the collateral gives %+v, %+v", early, claims, steps)
 		}
 	}
-	fetch(root, 1, "unknown authority", ofFamily)
+	fetch(root, command.ExitUnreachable, "unknown authority\nhint: check the name and the server", ofFamily)
 }

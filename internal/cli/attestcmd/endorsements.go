@@ -12,6 +12,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"synod/internal/base/hint"
 	"synod/internal/base/textfile"
 	"synod/internal/cli/command"
 	"synod/internal/crypto/attest/snp"
@@ -73,7 +74,7 @@ which the broker does at each use. Collateral expires after 30 days.`,
 		}
 		content, err := source.fetch(cmd.Context(), env.Roots, name)
 		if err != nil {
-			return fmt.Errorf("fetch the endorsements: %w", err)
+			return hint.Add(fmt.Errorf("fetch the endorsements: %w", err), "check the name and the server. A cache with a CA of its own needs --server-ca")
 		}
 		err = command.WriteFile(name, content)
 		if err != nil {

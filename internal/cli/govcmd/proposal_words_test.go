@@ -1,6 +1,8 @@
 package govcmd
 
 import (
+	"fmt"
+	"os"
 	"strings"
 	"testing"
 
@@ -51,6 +53,26 @@ func TestVoterReadsTheExtensionsOfAnEndpoint(t *testing.T) {
 	for _, want := range []string{`-"x-synod-cors".origins[0]: "https://bank.example"`, `+"x-synod-cors".origins[0]: "*"`, `+"X-Synod-Feed": true`} {
 		if !strings.Contains(got, want) {
 			t.Errorf("got\n%swant %s", got, want)
+		}
+	}
+}
+
+func TestVoterReadsWhichCodeGetsWhichSecrets(t *testing.T) {
+	constitution := testkit.Must(os.ReadFile(testkit.Repo("examples/key-broker/constitution/workloads.js")))
+	measurement, hostData := strings.Repeat("1", 96), strings.Repeat("2", 64)
+	body := fmt.Appendf(nil, `{"actions": [{"name": "set_workload", "args": {"name": "sum", "platform": "SNP", "measurement": %q, "host_data": %q,
+		"minimum_firmware": {"00a00f11": "db18000000000004"}, "secrets": [%s"shop/key/last"]}}]}`, measurement, hostData, strings.Repeat(`"bank/key/a", `, 255))
+	r := &review{env: &command.Env{AssumeTerminal: true}, Actions: actionsOf(body), described: propdiff.DescribedIn(string(constitution))}
+	r.Summaries = summariesOf(r.described, body)
+	var out strings.Builder
+	testkit.NoError(t, r.printActions(&out, false))
+	r.printSummaries(&out)
+	for _, want := range []string{
+		"secrets: sum (set_workload)\n", "means    The workload sum may get bank/key/a, ", " and shop/key/last, if ",
+		"digest " + measurement, "digest " + hostData, "at least db18000000000004 for 00a00f11",
+	} {
+		if !strings.Contains(out.String(), want) {
+			t.Errorf("got\n%swant %q", &out, want)
 		}
 	}
 }
