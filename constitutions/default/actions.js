@@ -574,6 +574,24 @@ const actions = new Map();
       },
     },
 
+    // Synod's own: a root certificate that outlasts recoveries. The primary makes its key after the vote.
+    set_lasting_root: {
+      check: (args) => wants({ replace: kind.optional(kind.boolean) })(args ?? {}),
+      run(args, proposal) {
+        if (!ccf.node.supportsLastingRoot?.()) throw new Error("A lasting root needs nodes of Synod 0.7.0 or later: first upgrade all nodes");
+        // A repeated proposal must not cut off all clients of the root.
+        if (row.get("synod.lasting_root") !== undefined && args?.replace !== true) {
+          throw new Error("The service has a lasting root. To replace it, pass the argument replace=true");
+        }
+        row.put("synod.lasting_root", { proposal });
+      },
+    },
+
+    remove_lasting_root: {
+      check: wantsNothing,
+      run: () => row.drop("synod.lasting_root"),
+    },
+
     // Synod's own: which old transactions of applications the nodes delete. Without arguments they
     // delete no more. What they have deleted never comes back.
     set_retention: {

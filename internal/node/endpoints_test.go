@@ -35,6 +35,7 @@ func TestNodeEndpointsRespondOnPrimaryAndFollower(t *testing.T) {
 		{"GET /attestations", 200, []string{"attestations"}, true},
 		{"GET /network", 200, []string{"current_service_create_txid", "current_view", "primary_id", "recovery_count", "service_certificate", "service_data", "service_status"}, true},
 		{"GET /service/previous_identity", 404, failure, false},
+		{"GET /service/root", 404, failure, false},
 		{"GET /service/configuration", 200, []string{"consensus", "maximum_node_certificate_validity_days", "maximum_service_certificate_validity_days", "recent_cose_proposals_window_size", "recovery_threshold"}, true},
 		{"GET /network/nodes", 200, []string{"nodes"}, true},
 		{"GET /network/nodes?status=Trusted&host=127.0.0.1", 200, []string{"nodes"}, true},

@@ -2,6 +2,7 @@ package node
 
 import (
 	"cmp"
+	"context"
 	"crypto/ecdsa"
 	"crypto/rsa"
 	"crypto/tls"
@@ -121,4 +122,15 @@ func (n *Node) Unrecorded() []synod.SeqNo {
 		})
 	}
 	return slices.Collect(maps.Values(left))
+}
+
+// KeepRoot takes the step that a primary takes regularly.
+func (n *Node) KeepRoot(ctx context.Context) { n.opener.TryKeepRoot(ctx) }
+
+// RootSecret returns the committed key of the lasting root, or "".
+func (n *Node) RootSecret() string {
+	tx := n.store.BeginCompacted()
+	defer tx.Release()
+	keys, _, _ := tables.GetJSON[tables.RootKeys](tx, tables.LastingRootKeys, tables.UnitKey())
+	return keys.Secret
 }

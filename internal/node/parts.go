@@ -92,7 +92,7 @@ func (n *Node) makeParts(in inputs) {
 	n.makeJoinParts()
 	n.makeRecoveryParts(in.previous)
 	n.makeStartParts(in.genesis)
-	n.membership.WhileLeading = []func(context.Context){n.recovery.TryResume, n.opener.TryOpenRecovered}
+	n.membership.WhileLeading = []func(context.Context){n.recovery.TryResume, n.opener.TryOpenRecovered, n.opener.TryKeepRoot}
 	n.tokens = &tokenKeys{
 		cfg:      n.cfg,
 		log:      n.log,

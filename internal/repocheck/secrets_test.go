@@ -33,7 +33,7 @@ func TestNodeOpensFilesThroughHostfile(t *testing.T) {
 
 // usesKey finds private keys, and the functions that export a secret, sign a digest, or change the
 // node's ledger secrets.
-var usesKey = regexp.MustCompile(`\b(ecdsa|rsa|hpke)\.PrivateKey\b|\bidentity\.(KeyPEM|SignDigest|Endorse|EndorseService|SelfSigned)\(|` +
+var usesKey = regexp.MustCompile(`\b(ecdsa|rsa|hpke)\.PrivateKey\b|\bidentity\.(KeyPEM|SignDigest|Endorse|EndorseService|SelfSigned|NewRoot|CertifyService)\(|` +
 	`\bsecrets\.(EncryptToMember|EncryptLabelled|NewSecret|NewWrappingKeyOn)\(|(?i:secret|latest)\.(Bytes|Wrap|Encrypt)\(|\bsealing\.Service\b|` +
 	`LedgerSecrets\(\)\.(Add|Set|Keep|Truncate)\(`)
 

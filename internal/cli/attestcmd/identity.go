@@ -32,7 +32,7 @@ const fingerprintUsage = "fingerprint that the service must have, in hex; its ce
 
 func newIdentityGet(env *command.Env) *cobra.Command {
 	c := &cobra.Command{
-		Use:   "get [--policy FILE] [--out FILE]",
+		Use:   "get [--policy FILE] [--root] [--out FILE]",
 		Short: "Fetch a service's certificate from one of its nodes",
 		Long: `Fetches the service's certificate from a node and checks that it signed the
 node's own certificate. This does not prove which service it is: an impostor can
@@ -45,6 +45,9 @@ certificate only if it verifies, also after a recovery that members have signed.
 Use it for curl, and for SDKs that take no trust file. Without a fingerprint or a
 trust file, --out replaces no certificate with another key.
 
+--root checks the service in the same way, and then writes its lasting root, if
+members have voted for one. With that file, curl also works after a recovery.
+
 ` + jsonFingerprint,
 		Example: "  synod identity get --url https://127.0.0.1:8000 --out service_cert.pem",
 		Args:    command.Args(cobra.NoArgs),
@@ -55,6 +58,7 @@ trust file, --out replaces no certificate with another key.
 	timeout := f.Duration("timeout", 30*time.Second, "time limit")
 	out := f.String("out", "", "where to write the certificate (default standard output)")
 	want := f.String("fingerprint", "", fingerprintUsage)
+	wantsRoot := f.Bool("root", false, "fetch the service's lasting root instead of its certificate")
 	trust := command.NewTrust(env, c, "")
 	c.RunE = func(cmd *cobra.Command, _ []string) error {
 		id, err := client.FetchIdentity(cmd.Context(), cmp.Or(*address, command.DefaultURL), *timeout)
@@ -85,26 +89,34 @@ trust file, --out replaces no certificate with another key.
 		if named {
 			matched, advice = &fingerprint, ""
 		}
+		saved, what := shown, ""
+		if *wantsRoot {
+			what = "the lasting root of the service with the "
+			saved, err = fetchRoot(cmd.Context(), cmp.Or(*address, command.DefaultURL), shown, *timeout)
+			if err != nil {
+				return err
+			}
+		}
 		if *out == "" && !p.WantsJSON() {
-			fmt.Fprintf(env.Stderr, "fingerprint %s\n", fingerprint)
-			_, err := p.Raw().Write(shown.PEM())
+			fmt.Fprintf(env.Stderr, "%sfingerprint %s\n", what, fingerprint)
+			_, err := p.Raw().Write(saved.PEM())
 			return err
 		}
 		if !named {
-			err = command.RefuseOtherService(env, *out, fingerprint)
+			err = command.RefuseOtherService(env, *out, saved.Fingerprint())
 		}
 		if err != nil {
 			return hint.Add(err, "to replace it, also pass --fingerprint with a value from a member, or a trust file with --policy. Otherwise name another file")
 		}
 		if *out != "" {
-			if err := command.Save(env.Stderr, *out, shown.PEM()); err != nil {
+			if err := command.Save(env.Stderr, *out, saved.PEM()); err != nil {
 				return err
 			}
 		}
 		return p.Line(map[string]any{
-			"fingerprint": sha256hex.Sum(cert.Raw), "key_fingerprint": fingerprint, "file": *out, "certificate": string(shown.PEM()),
+			"fingerprint": sha256hex.Sum(cert.Raw), "key_fingerprint": fingerprint, "file": *out, "certificate": string(saved.PEM()),
 			"service_status": id.ServiceStatus, "recovery_count": id.RecoveryCount, "trusted": matched,
-		}, "wrote %s: fingerprint %s (%.30s)%s", *out, fingerprint, id.ServiceStatus, advice)
+		}, "wrote %s: %sfingerprint %s (%.30s)%s", *out, what, fingerprint, id.ServiceStatus, advice)
 	}
 	return c
 }

@@ -79,8 +79,8 @@ type review struct {
 
 	described propdiff.Described
 
-	removal   history.Removal // its warning is also among the Warnings
-	retention []string        // the same
+	removal history.Removal // its warning is also among the Warnings
+	lasting []string        // the same
 }
 
 func readReview(ctx context.Context, env *command.Env, cl *client.Client, id string) (*review, error) {
@@ -104,9 +104,9 @@ func readReview(ctx context.Context, env *command.Env, cl *client.Client, id str
 	r.Warnings = propdiff.HostWarningsAt(ctx, read, body)
 	if r.State == client.ProposalOpen {
 		r.removal = history.CheckRemoval(ctx, cl, body)
-		r.retention = propdiff.RetentionWarnings(ctx, cl, body)
+		r.lasting = append(propdiff.RetentionWarnings(ctx, cl, body), propdiff.RootWarnings(body)...)
 	}
-	r.Warnings = append(r.Warnings, r.retention...)
+	r.Warnings = append(r.Warnings, r.lasting...)
 	if r.removal.Warning != "" {
 		r.Warnings = append(r.Warnings, r.removal.Warning)
 	}

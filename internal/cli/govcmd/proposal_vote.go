@@ -172,7 +172,7 @@ func previewVote(ctx context.Context, env *command.Env, cl *client.Client, id st
 		command.Warn(env, "the changes cannot be calculated here, so the actions are shown in full: %v", err)
 		return r, r.print(ctx, env.Stderr, true)
 	}
-	r.Warnings = slices.DeleteFunc(r.Warnings, func(w string) bool { return slices.Contains(r.retention, w) }) // they follow the changes
+	r.Warnings = slices.DeleteFunc(r.Warnings, func(w string) bool { return slices.Contains(r.lasting, w) }) // they follow the changes
 	err = r.print(ctx, env.Stderr, false)
 	printField(env.Stderr, "changes", "in the tables that the service's API shows; synod proposal diff has all details\n"+
 		previewText(forVoters(preview), false, "source, as the proposer states it"))

@@ -13,6 +13,7 @@ import (
 	"synod/internal/base/hint"
 	"synod/internal/cli/command"
 	"synod/internal/cli/history"
+	"synod/internal/member/propdiff"
 )
 
 // loseHistoryFlag is not --yes, which scripts pass to every command.
@@ -44,8 +45,12 @@ func CheckHistory(cmd *cobra.Command, removal history.Removal, ballot string) er
 		"wait until another node has fetched it. If you have an archive, or no longer trust the node, pass --"+loseHistoryFlag)
 }
 
-// ConfirmHistory is WarnOfHistory and CheckHistory for a command that asks no other question. It also asks before a retention.
+// ConfirmHistory is WarnOfHistory and CheckHistory for a command that asks no other question. It also asks before a retention,
+// and tells the price of a lasting root.
 func ConfirmHistory(ctx context.Context, cmd *cobra.Command, cl *client.Client, body []byte) error {
+	for _, warning := range propdiff.RootWarnings(body) {
+		command.Warn(command.ConnOf(cmd).Env(), "%s", warning)
+	}
 	err := confirmRetention(ctx, cmd, cl, body)
 	if err != nil {
 		return err

@@ -77,7 +77,7 @@ var shipped = map[string]map[string]names{
 	// The rest writes no table that a Judge reads, or none that this package can tell from the arguments.
 	"set_user": nil, "remove_user": nil, "set_user_data": nil, "set_ca_cert_bundle": nil, "remove_ca_cert_bundle": nil, "set_jwt_issuer": nil, "remove_jwt_issuer": nil,
 	"set_recovery_threshold": nil, "set_service_configuration": nil, "set_sealed_resume": nil, "set_ledger_signatures": nil, "set_bound_shares": nil,
-	"set_retention": nil, "remove_seat": nil, "approve_release": nil,
+	"set_retention": nil, "set_lasting_root": nil, "remove_lasting_root": nil, "remove_seat": nil, "approve_release": nil,
 	"add_node_code": nil, "remove_node_code": nil, "transition_service_to_open": nil, "assert_service_identity": nil, "set_service_certificate_validity": nil,
 	"trigger_ledger_rekey": nil, "trigger_recovery_shares_refresh": nil, "trigger_ledger_chunk": nil, "trigger_snapshot": nil, "trigger_acme_refresh": nil,
 	"refresh_js_app_bytecode_cache": nil, "set_role_definition": nil, "set_jwt_public_signing_keys": nil,

@@ -38,6 +38,8 @@ var groupByAction = map[string]string{
 	"set_ledger_token_issuer": groupRules,
 	"set_recovery_threshold":  groupRules,
 	"set_bound_shares":        groupRules,
+	"set_lasting_root":        groupRules,
+	"remove_lasting_root":     groupRules,
 	"set_retention":           groupRules,
 	"set_sealed_resume":       groupRules,
 	"withdraw_release":        groupRules,

@@ -109,6 +109,9 @@ func changesBetween(old, next Rules, from string) []string {
 	if from <= "0.5.0" {
 		changes = append(changes, "Members get the action set_retention. Nothing is deleted unless they vote for it.")
 	}
+	if from <= "0.6.0" {
+		changes = append(changes, "Members get the actions set_lasting_root and remove_lasting_root. There is no root unless they vote for it.")
+	}
 	return append(changes, "All other open proposals are dropped when this one is accepted.")
 }
 

@@ -70,6 +70,7 @@ var subjects = map[string]string{
 	tables.JWTSigningKeys:               "Key {key} of a token issuer",
 	tables.SealedResume:                 "Resume without recovery shares",
 	tables.BoundShares:                  "Recovery shares",
+	tables.LastingRoot:                  "Lasting root",
 	tables.LedgerSignatures:             "Ledger signatures",
 	tables.Retention:                    "Retention",
 	tables.Seats:                        "Seat {key}",

@@ -101,6 +101,7 @@ func (s *State) Preview(ctx context.Context, body []byte) (*Preview, error) {
 	p.noteApplications(before, tx)
 	p.lasting(ctx, engine, before, tx) // first: replaceable changes tx
 	p.Lasting = append(p.Lasting, HostWarnings(body, hasRows(before, tables.Seats))...)
+	p.Lasting = append(p.Lasting, RootWarnings(body)...)
 	p.Lasting = append(p.Lasting, retentionWarnings(ctx, s.node, retentionIn(before), writtenRetention(tx))...)
 	if !replaceable(ctx, engine, tx) {
 		if p.Freezes = replaceable(ctx, engine, before); p.Freezes {

@@ -60,15 +60,22 @@ func NewIdentity(cfg *config.Config, gate *custody.Gate, from time.Time) (*Ident
 }
 
 // CertificateFor returns what a client interface with this authority presents, or nil if there is none yet.
+// If a lasting root certifies the service, that certificate follows the node's.
 func (i *Identity) CertificateFor(authority config.Authority) *tls.Certificate {
-	c := i.Endorsed.Load()
 	if authority == config.AuthorityNode {
-		c = i.Self.Load()
+		return i.Self.Load().TLS
 	}
+	c := i.Endorsed.Load()
 	if c == nil {
 		return nil
 	}
-	return c.TLS
+	root := i.gate.Root()
+	if root == nil || root.Service == nil {
+		return c.TLS
+	}
+	chain := *c.TLS
+	chain.Certificate = [][]byte{c.TLS.Certificate[0], root.Service}
+	return &chain
 }
 
 // SelfSigned returns the self-signed certificate as PEM.

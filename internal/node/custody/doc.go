@@ -24,6 +24,7 @@
 //	Certify, RenewService           certificates                       provisional   certify.go
 //	SignFounding                    the signature of a recovery        provisional   certify.go
 //	EndorseEpoch, EndorseFormer     endorsements of earlier keys       proven        certify.go
+//	KeepRoot                        the lasting root's certificates    proven        root.go
 //	IssueShares, RefreshShares      recovery shares                    proven        shares.go
 //	Amend                           a new secret for nodes and members proven        rekey.go
 //	Recover, RecoverUnsealed        the lost service's secrets         they prove    recover.go

@@ -88,6 +88,7 @@ func TestEachDefaultActionHasItsEffect(t *testing.T) {
 		"trigger_snapshot":                          {name: "trigger_snapshot", effects: []string{"snapshot"}},
 		"set_ledger_signatures":                     {name: "set_ledger_signatures", args: args{"cose_only": true}, rows: map[string]string{"synod.ledger_signatures ": `{"cose_only":true}`}},
 		"set_bound_shares":                          {before: map[string]string{"service.info ": `{"cert":"service certificate","status":"Open"}`}, name: "set_bound_shares", args: args{"bound": true}, rows: map[string]string{"synod.bound_shares ": `{"bound":true}`}, effects: []string{"rekey"}},
+		"remove_lasting_root":                       {before: map[string]string{"synod.lasting_root ": `{"proposal":"p"}`}, name: "remove_lasting_root", rows: map[string]string{"synod.lasting_root ": ""}},
 		"set_retention":                             {name: "set_retention", args: args{"period_seconds": 60, "up_to": nil}, rows: map[string]string{"synod.retention ": `{"period_seconds":60}`}},
 		"set_retention, stop":                       {before: map[string]string{"synod.retention ": `{"up_to":7}`}, name: "set_retention", args: args{}, rows: map[string]string{"synod.retention ": ""}},
 		"set_sealed_resume":                         {name: "set_sealed_resume", args: args{"allowed": true}, effects: []string{"seal true"}},

@@ -117,8 +117,10 @@ func actionCases(t testing.TB) map[string]actionCase {
 		"set_snp_platform_flags": {drops: true, good: args{"flags": everyFlag}, omit: []string{"flags"}, bad: map[string][]any{"flags": {
 			nil, "", []any{}, args{"smt": false}, args{"mitigation_64": true}, args{"mitigation_01": true}, args{"smt_enabled": "false"}, args{"smt_enabled": nil},
 		}}},
-		"set_bound_shares":  {good: args{"bound": true}, bad: map[string][]any{"bound": {nil, 0, 1, "true", args{}}}, omit: []string{"bound"}},
-		"set_sealed_resume": {good: args{"allowed": false}, bad: map[string][]any{"allowed": {nil, 0, 1, "true", args{}}}, omit: []string{"allowed"}},
+		"set_bound_shares":    {good: args{"bound": true}, bad: map[string][]any{"bound": {nil, 0, 1, "true", args{}}}, omit: []string{"bound"}},
+		"set_lasting_root":    {},
+		"remove_lasting_root": {none: true},
+		"set_sealed_resume":   {good: args{"allowed": false}, bad: map[string][]any{"allowed": {nil, 0, 1, "true", args{}}}, omit: []string{"allowed"}},
 		"set_retention": {good: args{"period_seconds": 1, "up_to": 7}, bad: map[string][]any{
 			"period_seconds": {0, -1, 1.5, "30d", true, int64(1) << 32}, "up_to": {0, -1, 1.5, "2.7", true, int64(1) << 53}, "period": {60, nil},
 		}},

@@ -70,6 +70,10 @@ func (g *gov) create(c *app.Context, response func(*proposal) any) error {
 	if err != nil {
 		return err
 	}
+	err = g.checkRoot(p)
+	if err != nil {
+		return err
+	}
 	err = g.suspend(tx, p)
 	if err != nil {
 		return errTable(err)

@@ -67,6 +67,10 @@ func (g *gov) resolve(c *app.Context, p *proposal, constitution script, fresh sy
 	if err != nil {
 		return internal("Failed to apply(): %s", err)
 	}
+	err = g.checkRoot(p)
+	if err != nil {
+		return err
+	}
 	checkHidden := guardHidden(c.Tx(), p.info.ProposerID, votes)
 	settleSuspensions := guardSuspensions(c.Tx(), p)
 	settleUsers, err := g.guardUsers(c.Tx(), p)

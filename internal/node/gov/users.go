@@ -18,10 +18,10 @@ func (g *gov) guardUsers(tx app.Tx, p *proposal) (after func() error, err error)
 		moves, err = userkeys.PlanMoves(tx, p.body)
 	}
 	if err == nil && moves.PassesOn() {
-		err = g.checkNodesKeepIDs()
+		err = g.checkNodesAreUpgraded("a user keeps its ID") // an older node would still accept the replaced certificate
 	}
 	if err != nil {
-		return nil, errUsers(err)
+		return nil, errCannotCarryOut(err)
 	}
 	endings := &userkeys.Endings{}
 	if g.takesStep(tables.EndedKeys) {
@@ -30,16 +30,16 @@ func (g *gov) guardUsers(tx app.Tx, p *proposal) (after func() error, err error)
 	return func() error {
 		err := moves.Finish(tx)
 		if err != nil {
-			return errUsers(err)
+			return errCannotCarryOut(err)
 		}
 		endings.Finish(tx)
 		return nil
 	}, nil
 }
 
-// checkNodesKeepIDs refuses to pass an ID on while a node would still accept the replaced certificate. A node that has
-// fallen silent counts too, because it may only be cut off from the primary. A key can be removed meanwhile.
-func (g *gov) checkNodesKeepIDs() error {
+// checkNodesAreUpgraded refuses a feature while a node runs 0.6.0. A node that has fallen silent counts too, because it
+// may only be cut off from the primary.
+func (g *gov) checkNodesAreUpgraded(feature string) error {
 	if g.olderNodes == nil {
 		return nil
 	}
@@ -51,8 +51,8 @@ func (g *gov) checkNodesKeepIDs() error {
 	for _, id := range older {
 		names = append(names, string(id))
 	}
-	return fmt.Errorf("a user keeps its ID only if all nodes run Synod 0.7.0 or later: first upgrade or retire node %s. "+
-		"A node that has stopped counts until members retire it with remove_node", strings.Join(names, " and node "))
+	return fmt.Errorf("%s only if all nodes run Synod 0.7.0 or later: first upgrade or retire node %s. "+
+		"A node that has stopped counts until members retire it with remove_node", feature, strings.Join(names, " and node "))
 }
 
 // checkUsers refuses a new proposal that would otherwise fail with its last vote.
@@ -68,6 +68,6 @@ func (g *gov) checkUsers(tx app.Tx, p *proposal) error {
 // up to 0.6.0 take neither step.
 func (g *gov) takesStep(table string) bool { return g.wrote == nil || g.wrote(table) }
 
-func errUsers(err error) error {
+func errCannotCarryOut(err error) error {
 	return synod.Errorf(400, synod.CodeProposalFailedToValidate, "Proposal cannot be carried out: %s.", err)
 }

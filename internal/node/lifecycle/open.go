@@ -186,3 +186,11 @@ func (o *ServiceOpener) openRecovered() error {
 func (o *ServiceOpener) TryOpenRecovered(ctx context.Context) {
 	o.Log.WarnIfFailed(ctx, "failed to open the recovered service; retrying", o.openRecovered())
 }
+
+// TryKeepRoot updates the lasting root, if this node is primary. A node that still lacks the private tables would take
+// the root for missing, and replace it.
+func (o *ServiceOpener) TryKeepRoot(ctx context.Context) {
+	if o.State.AppOpen() {
+		o.Log.WarnIfFailed(ctx, "failed to update the lasting root; retrying", o.Transact(o.gate.KeepRoot))
+	}
+}

@@ -79,6 +79,7 @@ type API struct {
 type Custody interface {
 	OfferShareKey(certificate string, evidence tables.QuoteInfo, shares map[synod.MemberID]tables.Bytes) (*sharekey.Offer, error)
 	RekeysAfter(tx *kv.Tx, id synod.NodeID) bool
+	Root() *custody.Root
 	SignRecord(nonce []byte) (*founding.SignedRecord, error)
 }
 

@@ -23,6 +23,10 @@ func (n *API) serviceRoutes(a *app.App) {
 		summary:     "Certificate of the service before the last recovery",
 		description: "Status 404 if the service was never recovered.",
 	}).ReadOnly()
+	get(a, "/service/root", n.lastingRoot, text{
+		summary:     "The lasting root, and its certificate for the service's key",
+		description: "Status 404 unless members have voted for a root, 503 until it is ready, and 409 until members have signed a recovery.",
+	}).ReadOnly()
 	local(get(a, "/service/configuration", serviceConfiguration, text{summary: "Configuration of the service"}))
 }
 

@@ -29,6 +29,12 @@ type PreviousIdentity struct {
 	SnapshotIdentity string `json:"snapshot_identity,omitempty"`
 }
 
+// LastingRoot is the response to GET /node/service/root. Both certificates are PEM.
+type LastingRoot struct {
+	RootCertificate    string `json:"root_certificate"`
+	ServiceCertificate string `json:"service_certificate"` // signed by the root
+}
+
 // Recovery is the response to GET /node/recovery. client.Recovery explains its fields to users.
 type Recovery struct {
 	DroppedTo           synod.SeqNo             `json:"dropped_to"`

@@ -34,7 +34,7 @@ const (
 	governance = `
 	network network.generateEndorsedCertificate network.generateNetworkCertificate network.getLatestLedgerSecretSeqno
 	node node.setSealedResume node.shuffleSealedShares node.transitionServiceToOpen node.triggerACMERefresh
-	node.triggerLedgerChunk
+	node.supportsLastingRoot node.triggerLedgerChunk
 	node.triggerLedgerRekey node.triggerRecoverySharesRefresh node.triggerSnapshot refreshAppBytecodeCache
 	removeJwtPublicSigningKeys setJwtPublicSigningKeys`
 )

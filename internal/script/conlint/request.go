@@ -56,6 +56,8 @@ func (s *service) known() map[string]any {
 		"set_recovery_threshold":             args{"recovery_threshold": 2},
 		"set_sealed_resume":                  args{"allowed": true},
 		"set_bound_shares":                   args{"bound": true},
+		"set_lasting_root":                   args{"replace": true},
+		"remove_lasting_root":                nil,
 		"set_ledger_signatures":              args{"cose_only": true},
 		"set_retention":                      args{"period_seconds": 30 * 24 * 60 * 60},
 		"set_service_configuration":          args{"recovery_threshold": 2, "recent_cose_proposals_window_size": 10},

@@ -262,6 +262,7 @@ func powerOf(table string) string {
 		{tables.LedgerSignatures, "service configuration"},
 		{tables.Retention, "history"},
 		{tables.Service, "service identity"},
+		{tables.LastingRoot, "service identity"},
 		{"public:ccf.gov.jwt.", "tokens"},
 		{"public:ccf.gov.tls.", "tokens"},
 		{tables.Proposals, ""},

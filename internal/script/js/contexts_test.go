@@ -65,7 +65,7 @@ const (
 	symmetric.verifyHmac/4`
 	membersOfApply = `
 	network network.generateEndorsedCertificate/3 network.generateNetworkCertificate/2 network.getLatestLedgerSecretSeqno/0
-	node node.setSealedResume/1 node.shuffleSealedShares/0 node.transitionServiceToOpen/2 node.triggerACMERefresh/0 node.triggerLedgerChunk/0 node.triggerLedgerRekey/0
+	node node.setSealedResume/1 node.shuffleSealedShares/0 node.supportsLastingRoot/0 node.transitionServiceToOpen/2 node.triggerACMERefresh/0 node.triggerLedgerChunk/0 node.triggerLedgerRekey/0
 	node.triggerRecoverySharesRefresh/0 node.triggerSnapshot/0 refreshAppBytecodeCache/0 removeJwtPublicSigningKeys/1
 	setJwtPublicSigningKeys/3`
 )

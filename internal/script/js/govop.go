@@ -106,6 +106,7 @@ var applyOps = []hostOp{
 	// In CCF a service wraps its ledger secret again for the nodes that sealed a key. Here
 	// each node seals the secrets itself whenever they change, so nothing is left to do.
 	{"node.shuffleSealedShares", 0, func(*vm, *call, args) (value, bool) { return valUndef, true }},
+	{"node.supportsLastingRoot", 0, func(*vm, *call, args) (value, bool) { return valTrue, true }},
 	// Constitutions of CCF 4 to 6 call this.
 	{"node.triggerACMERefresh", 0, func(v *vm, c *call, _ args) (value, bool) {
 		v.effect()

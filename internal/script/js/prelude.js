@@ -153,7 +153,7 @@
     }
     ccf.node = part(
       'node', 'triggerLedgerRekey', 'triggerRecoverySharesRefresh', 'triggerLedgerChunk', 'triggerSnapshot',
-      'transitionServiceToOpen', 'setSealedResume', 'shuffleSealedShares', 'triggerACMERefresh',
+      'transitionServiceToOpen', 'setSealedResume', 'shuffleSealedShares', 'supportsLastingRoot', 'triggerACMERefresh',
     );
     ccf.network = part(
       'network', 'getLatestLedgerSecretSeqno', 'generateEndorsedCertificate', 'generateNetworkCertificate',

@@ -70,7 +70,7 @@ func MayRekey(name string) bool {
 }
 
 // IsOnlyForNodes reports whether a map is hidden even from native applications, which may let a user name the map to
-// read. These maps have data of all users.
+// read. These maps have data of all users, or a key of the service.
 func IsOnlyForNodes(name string) bool {
-	return name == Idempotency || name == IndexSegments || name == IndexBlocks
+	return name == Idempotency || name == IndexSegments || name == IndexBlocks || name == LastingRootKeys
 }

@@ -101,6 +101,7 @@ const (
 	SealedResume     = "public:synod.gov.sealed_resume"          // unit → SealedResumePolicy json; whether nodes may seal the service's keys on their disks; without a row they may not
 	LedgerSignatures = "public:ccf.gov.synod.ledger_signatures"  // unit → SignatureChoice json; which signatures the ledger gets; without a row, the node's and the service's
 	BoundShares      = "public:ccf.gov.synod.bound_shares"       // unit → ShareChoice json; whether recovery shares are encrypted with a label; without a row they are not
+	LastingRoot      = "public:ccf.gov.synod.lasting_root"       // unit → RootChoice json; the vote for a root certificate that outlasts recoveries; without a row there is none
 	NewShareHolders  = "public:ccf.gov.synod.new_share_holders"  // member ID raw → proposal ID json; the members whose activation raises the recovery threshold, each with the proposal that has given it a share
 	Foundings        = "public:synod.internal.foundings"         // seqno, 20 digits raw → Founding json; the founding statement of each start, recovery and resume
 	Keepers          = "public:synod.internal.keepers"           // member ID raw → Keeper json; the key that may act for each member in a recovery
@@ -137,11 +138,12 @@ const (
 //
 // Only the node reads and writes them. Their prefix hides them from the scripts of earlier releases too.
 const (
-	Idempotency   = "ccf.internal.synod.idempotency"    // digest of caller and key, 32 bytes raw → record raw; responses to recent writes with an `Idempotency-Key`; a key of 2 bytes has the newest forgotten seqno
-	IndexSegments = "ccf.internal.synod.index_segments" // digest of an index's version, 16 bytes, and first seqno raw → segment raw; the segments of indexes that have no parent; the digest alone has the index's salt
-	IndexBlocks   = "ccf.internal.synod.index_blocks"   // digest of an index's version raw → block raw; the block of a segment that was written last; only the ledger keeps earlier ones
-	Notes         = "ccf.internal.synod.notes"          // proposal ID/member ID/kind raw → list of base64 json; members' signed comments and source statements, which /gov serves to everybody
-	CIKeys        = "ccf.internal.synod.ci_keys"        // member ID raw → base64 json; the signed message in which each member names or revokes its CI key
+	Idempotency     = "ccf.internal.synod.idempotency"    // digest of caller and key, 32 bytes raw → record raw; responses to recent writes with an `Idempotency-Key`; a key of 2 bytes has the newest forgotten seqno
+	IndexSegments   = "ccf.internal.synod.index_segments" // digest of an index's version, 16 bytes, and first seqno raw → segment raw; the segments of indexes that have no parent; the digest alone has the index's salt
+	IndexBlocks     = "ccf.internal.synod.index_blocks"   // digest of an index's version raw → block raw; the block of a segment that was written last; only the ledger keeps earlier ones
+	Notes           = "ccf.internal.synod.notes"          // proposal ID/member ID/kind raw → list of base64 json; members' signed comments and source statements, which /gov serves to everybody
+	CIKeys          = "ccf.internal.synod.ci_keys"        // member ID raw → base64 json; the signed message in which each member names or revokes its CI key
+	LastingRootKeys = "ccf.internal.synod.lasting_root"   // unit → RootKeys json; the key of the lasting root, and its certificates
 )
 
 // Synod's own: what may join on platforms that CCF does not have

@@ -420,6 +420,19 @@ export const forms = {
     fields: [{ kind: 'check', name: 'bound', label: 'Recovery shares are bound' }],
     args: r => ({ bound: r.checked('bound') }),
   },
+  set_lasting_root: {
+    group: 'Service',
+    title: 'Make a lasting root',
+    about:
+      'With this certificate, plain TLS clients keep working after a recovery. They notice no rollback, and former nodes know its key.',
+    fields: [{ kind: 'check', name: 'replace', label: 'Replace the present root, which cuts off its clients' }],
+    args: r => ({ replace: r.checked('replace') }),
+  },
+  remove_lasting_root: {
+    group: 'Service',
+    title: 'End the lasting root',
+    about: 'Clients that trust only the root stop working.',
+  },
   set_retention: {
     group: 'Service',
     title: 'Delete old transactions',

@@ -5,9 +5,17 @@ import { draftQuery, Lasting } from '../changes/changes'
 import type { Action } from '../intents'
 import { Notice, plain } from '../ui/ui'
 
-// The built-in actions that change the constitution or who can recover, or that delete history.
+// The built-in actions that change the constitution or who can recover, that delete history, or that concern the lasting root.
 // A preview is too slow for every dialog.
-const weighty = ['set_constitution', 'set_member', 'remove_member', 'set_recovery_threshold', 'set_retention']
+const weighty = [
+  'set_constitution',
+  'set_member',
+  'remove_member',
+  'set_recovery_threshold',
+  'set_retention',
+  'set_lasting_root',
+  'remove_lasting_root',
+]
 
 // useLasting asks what members could not undo after a proposal.
 export function useLasting(network: string, proposal?: string) {

@@ -19,6 +19,8 @@ declare const ccf: {
     transitionServiceToOpen(previous: ArrayBuffer | undefined, next: ArrayBuffer): void;
     /** Allows nodes to seal the service's keys on their disks, or forbids it. Not in CCF. */
     setSealedResume(allowed: boolean): void;
+    /** Always true. Nodes before 0.7.0 lack this function, and would ignore a vote for a lasting root. Not in CCF. */
+    supportsLastingRoot(): boolean;
     /** No effect: nodes seal ledger secrets whenever they change. */
     shuffleSealedShares(): void;
     /** No effect, except for a warning in the log: nodes do not use ACME. For constitutions of CCF 4 to 6. */
