@@ -111,11 +111,25 @@ func TestUnrelatedHandlerLeavesASumOpen(t *testing.T) {
 		"a primitive":                    {`export const DAY = 24 * 60 / 1440, NAME = "a/b"; const rate = () => NAME && DAY`, `import { DAY, NAME } from "./own"; export const h = () => NAME + DAY` + other, nil},
 		"a frozen object":                {`export const rates = Object.freeze({ all: 1 }); const rate = () => rates.all`, `import { rates } from "./own"; export const h = () => rates` + other, nil},
 		"a function without state":       {`const ONE = 1; export function rate(): number { return Math.round(ONE) }`, `import { rate } from "./own"; export const h = () => rate()` + other, nil},
-		"a cache":                        {`let cached; const rate = () => (cached ??= 1)`, other, nil},
-		"other state":                    {sharedObject + `; export const seen = []`, `import { seen } from "./own"; seen.push(1)` + other, nil},
+		"a key function": {
+			`const rate = () => 1; export const keyOf = (r) => [r.id]; export const u = table("u", { key: keyOf })`,
+			`import { keyOf, u } from "./own"; export const h = () => u.get(keyOf({ id: 1 }))` + other, nil,
+		},
+		"a cache":     {`let cached; const rate = () => (cached ??= 1)`, other, nil},
+		"other state": {sharedObject + `; export const seen = []`, `import { seen } from "./own"; seen.push(1)` + other, nil},
 	} {
 		t.Run(name, func(t *testing.T) {
 			c.sumAfter(t).eval(total).ExpectBody("1")
 		})
 	}
+}
+
+func TestFunctionThatReadsATableIsRefused(t *testing.T) {
+	s := start(t, console(t, `const rates = table("rates", { key: ["id"], sums: { all: { by: [], of: "id" } } }), plain = table("plain", { textKey: (r) => r.id })
+		const reads = [() => rates.get(1), () => plain.list(), () => rates.size, () => rates.sums.all.get([]), () => 0]
+		const t = table("t", { key: ["id"], sums: { all: { by: [], of: (r) => (reads[r.id](), 1) } } })`))
+	for id := range 4 {
+		s.eval(fmt.Sprintf(`(() => { try { t.insert({ id: %d }) } catch (e) { return [e.message.includes("uses a table"), t.size] } })()`, id)).ExpectBody("[true,0]")
+	}
+	s.eval(`t.insert({ id: 4 })`).Expect(200)
 }

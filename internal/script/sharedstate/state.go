@@ -17,6 +17,7 @@ var (
 	returnOfCall   = regexp.MustCompile(`^const \S+ = \([^()]*\) => $|\n  return $`)
 	call           = regexp.MustCompile(`^(\.table)?\(`)
 
+	endOfOption    = regexp.MustCompile(`^(,| \}|\n)`)
 	optionsOnLines = regexp.MustCompile(`^const \S+ = (\S+\.)?table\("[^"]*", \{\n`)
 	rowCheckLines  = regexp.MustCompile(`\n  (schema|upgrade): .*(\n   .*|\n  [\])}].*)*`)
 	schemaInLine   = regexp.MustCompile(`^(const \S+ = (?:\S+\.)?table\("[^"]*", \{[^{}\n]*) (schema: [\w$]+)`)
@@ -71,8 +72,9 @@ func NewGraph(files map[string]File) *Graph {
 	}
 	for _, each := range p.all {
 		for _, m := range each.mentions {
-			// A function is an object too, and its name may be a variable.
-			if function.MatchString(m.target.text) && !strings.HasPrefix(m.after, "(") {
+			// A function is an object too, and its name may be a variable. A table only calls its options.
+			isCalled := strings.HasPrefix(m.after, "(") || s.tables[each] && isOption(m)
+			if !isCalled && function.MatchString(m.target.text) {
 				s.stateless[m.target] = false
 			}
 		}
@@ -95,6 +97,10 @@ func NewGraph(files map[string]File) *Graph {
 		}
 	}
 	return s
+}
+
+func isOption(m mention) bool {
+	return strings.HasSuffix(m.before, ": ") && endOfOption.MatchString(m.after)
 }
 
 // callsTable reports whether a statement calls table, or a function that returns such a call, at a place.

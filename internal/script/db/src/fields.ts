@@ -20,9 +20,27 @@ export function encoderOf({ select }: Selector): (row: unknown) => Hex | undefin
   }
 }
 
+/** The name of the application's function that is running. */
+let running: string | undefined
+
 export function ofFunction(what: string, given: unknown): Selector {
   checkType(what, given, 'function')
-  return { select: given as Selector['select'], fields: undefined, text: String(given) }
+  const select = (row: unknown) => {
+    const outer = running
+    running = what
+    try {
+      return (given as Selector['select'])(row)
+    } finally {
+      running = outer
+    }
+  }
+  return { select, fields: undefined, text: String(given) }
+}
+
+/** Nothing would compute a row's key or shares again when the other table changes. */
+export function refuseUseInFunction(): void {
+  if (running === undefined) return
+  throw new TypeError(`${running} uses a table, so its result could become outdated. Store the value in each row.`)
 }
 
 /**

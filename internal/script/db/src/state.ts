@@ -8,7 +8,7 @@ import { recordDefaults, refuseChangedDefault } from './defaults'
 import type { Definition, View } from './definition'
 import { envelopeOf, sameShare } from './envelope'
 import { foreignWrite, NotReady, refuseNewer } from './errors'
-import { isSelfContained } from './fields'
+import { isSelfContained, refuseUseInFunction } from './fields'
 import { hasOtherKey, readRow } from './row'
 import { type Hex, hexOf, LAST, readJSON, readSpan } from './store'
 
@@ -121,6 +121,7 @@ const isEmpty = (map: KvMap) => map.range({ limit: 1 }).length === 0
 
 /** Returns the state for the running code, and writes nothing. A settled state is shared, and must not be changed. */
 export function loadState(table: Definition): State {
+  refuseUseInFunction()
   const { settled, text: settledText, code } = prepared.get(table)!
   const value = table.state.get(STATE)
   const text = value && ccf.bufToStr(value)

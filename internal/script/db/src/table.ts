@@ -4,6 +4,7 @@ import { listFailures } from './check'
 import { unary } from './checks'
 import { Declared } from './declared'
 import { type Definition, define, INDEX, type Options, SUM, type View } from './definition'
+import { refuseUseInFunction } from './fields'
 import { parsePage, readUsualPage } from './helpers'
 import { openIndex } from './indexes'
 import { maintain, progressOf } from './maintain'
@@ -57,6 +58,7 @@ export function table(name: string, options: Options): Table<unknown, unknown, s
   const { rows, layout } = definition
   const keyed = { map: rows, fields: definition.key.fields }
   const open = (key?: Hex) => {
+    refuseUseInFunction()
     if (definition.plain) return undefined
     const state = loadState(definition)
     requireKey(definition, state, key)
@@ -89,6 +91,7 @@ export function table(name: string, options: Options): Table<unknown, unknown, s
     by: openViews(definition, INDEX, openIndex),
     sums: openViews(definition, SUM, openSum),
     get size() {
+      refuseUseInFunction()
       return rows.size
     },
     get: lookup(key => {
