@@ -103,7 +103,7 @@ var plantedFaults = []struct {
 	{"an index with other fields serves", 9, "was.fingerprint !== view.fingerprint", "false"},
 	{"a half-built index serves", 1, `|| was.status === "building"`, ""},
 	{"an index serves before its rows are rewritten", 1, "this.openViews(progress.stale)", "this.openViews([])"},
-	{"an index serves while an upgrade may have changed", 24, `upgraded ? statusAfter(view, was, isSameSource) : "building"`, "statusAfter(view, was, isSameSource)"},
+	{"an index serves while an upgrade may have changed", 51, `upgraded ? statusAfter(view, was, isSameSource) : "building"`, "statusAfter(view, was, isSameSource)"},
 	{"an index by fields closes without need", 1, "return was.status;", `return "building";`},
 	{"a function serves although its module has changed", 1, `isSameSource ? "unverified" : "building"`, `"unverified"`},
 	{"a function closes although only other modules have changed", 6, `isSameSource ? "unverified" : "building"`, `"building"`},
