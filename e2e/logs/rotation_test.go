@@ -103,7 +103,7 @@ func (l *appLog) compress(meanwhile func()) {
 }
 
 func (l *appLog) importArgs() []string {
-	return slices.Concat([]string{"entry", "import", "--format", "jsonl", "--collection", "app", "--source", "host", "--rejects", "rejects.jsonl"}, l.rotated, []string{l.path()})
+	return slices.Concat([]string{"entry", "import", "--format", "jsonl", "--collection", "app", "--source", "host", "--overlap", "keep", "--rejects", "rejects.jsonl"}, l.rotated, []string{l.path()})
 }
 
 // service is a ledger of three nodes.

@@ -35,7 +35,9 @@ var tables = []struct{ name, text, options, entries, refusal string }{
 	{"only a header", "who,paid\n", "--header-line 1", "", ""},
 	{"header of a new log", "who,paid\n", "--overlap keep", "", ""},
 	{"first amount is missing", "who,paid\nann,\nbob,20\n", "", `{"who":"ann","paid":""} {"who":"bob","paid":"20"}`, ""},
+	{"later amount is missing", "who,paid\nann,5\ncy,n/a\nbob,20\n", "", `{"who":"ann","paid":"5"} {"who":"cy","paid":"n/a"} {"who":"bob","paid":"20"}`, ""},
 
+	{"row of words or header", "who,paid\nann,5\ncy,later\nbob,20\n", "", "", "--header-line 1 or --header-line 3"},
 	{"only words", "ann,Graz\nbob,Bern\n", "", "", "--header-line. If the file has no header, name the columns with --columns"},
 	{"only words in a log", "ann,Graz\nbob,Bern\n", "--overlap keep", "", "--columns"},
 	{"one row of words", "ann,Graz\n", "", "", "--columns"},

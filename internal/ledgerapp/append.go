@@ -190,6 +190,10 @@ func sourceOf(c *app.Context, in sourceName) (wire.SourceState, error) {
 		return wire.SourceState{}, err
 	}
 	s, _, err := sources.Get(c.Tx(), in.Source)
+	if err != nil {
+		return wire.SourceState{}, err
+	}
+	seqno, _, err := sources.VersionOfPreviousWrite(c.Tx(), in.Source)
 	writer, _ := c.Tx().Get(sourceWritersMap, []byte(in.Source))
-	return wire.SourceState{Source: s, Writer: string(writer)}, err
+	return wire.SourceState{Source: s, Writer: string(writer), SeqNo: seqno}, err
 }

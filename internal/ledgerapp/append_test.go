@@ -22,7 +22,12 @@ func TestASourceCountsTheLinesOfAPack(t *testing.T) {
 		f.admin.Post("/transactions"+v+"&source=s&sequence=2&packed=true", body{"contents": contents}).ExpectError(400, synod.CodeInvalidInput)
 	}
 	f.admin.Post("/transactions"+v+"&packed=true", body{"contents": pack}).Expect(400)
-	f.add("&source=s&sequence=2&packed=true", pack)
+	last := f.add("&source=s&sequence=2&packed=true", pack)
 	f.admin.Post("/transactions"+v+"&source=s&sequence=3&packed=true", body{"contents": pack}).ExpectError(409, wire.CodeSequence)
-	f.admin.Get("/sources" + v + "&source=s").ExpectBody(`{"digest":"` + want.Digest + `","sequence":3,"writer":"` + f.id("admin") + `"}`)
+	f.admin.Get("/sources" + v + "&source=s").ExpectBody(`{"digest":"` + want.Digest + `","sequence":3,"writer":"` + f.id("admin") + `","seqno":` + seqnoText(last) + `}`)
+}
+
+func seqnoText(transaction string) string {
+	_, seqno, _ := strings.Cut(transaction, ".")
+	return seqno
 }

@@ -218,11 +218,12 @@ func TestBadInputNamesItsCauseAndWritesNothing(t *testing.T) {
 func TestASourceWritesEachEntryOnceAndInOrder(t *testing.T) {
 	f := start(t, wire.Private)
 	want := wire.Source{}.After(wire.Entry{CollectionID: "c", Contents: "1", Tags: []string{"b", "a"}})
-	f.add("&source=s&sequence=1&tags=a,b,a"+in("c"), "1")
+	last := f.add("&source=s&sequence=1&tags=a,b,a"+in("c"), "1")
+	f.add("", "of no source")
 	for _, query := range []string{"1", "3", "2&after=00"} {
 		f.admin.Post("/transactions"+v+"&source=s&sequence="+query, body{"contents": "x"}).ExpectError(409, wire.CodeSequence)
 	}
-	f.admin.Get("/sources" + v + "&source=s").ExpectBody(`{"digest":"` + want.Digest + `","sequence":1,"writer":"` + f.id("admin") + `"}`)
+	f.admin.Get("/sources" + v + "&source=s").ExpectBody(`{"digest":"` + want.Digest + `","sequence":1,"writer":"` + f.id("admin") + `","seqno":` + seqnoText(last) + `}`)
 	f.add("&source=s&sequence=2&after="+want.Digest, "2")
 	f.Interrupt(1, func(tx app.Tx) { tx.Put(sources.Name(), []byte("s"), []byte(`{"sequence":3}`)) })
 	f.admin.Post("/transactions"+v+"&source=s&sequence=3", body{"contents": "x"}).ExpectError(409, wire.CodeSequence)

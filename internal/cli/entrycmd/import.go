@@ -32,8 +32,11 @@ command succeeds.
 Run the command again to resume, or after a file has grown or was rotated. The ledger
 knows a file by its first entry, or by --source, and counts its entries. A file is complete,
 unless --follow, --source or --overlap keep says that it grows. Then a half-written last
-line waits for the next run, or until a later file of the command has text. Without
---format, and with --format raw, such a line is an error, and so is an empty file.
+line waits for the next run, and is an error once a later file of the command has text.
+Without --format, and with --format raw, it is always an error, and so is an empty file.
+
+If the ledger has one of the new lines from another file, the file is refused, because it
+may be a corrected copy. Then --overlap decides.
 
 If a file of CSV can be read in more than one way, nothing is stored, and the error names
 the option that decides. A table of words alone needs --header-line or --columns. On a
@@ -133,7 +136,7 @@ func newImportFlags(c *cobra.Command) *importFlags {
 	f.StringVar(&o.Table.Separator, "separator", "", "`character` between the cells of CSV, or tab")
 	f.StringSliceVar(&o.Table.Columns, "columns", nil, "`names` of the columns of CSV that has no header. With --header-line, they replace that line")
 	f.StringVar(&o.rejects, "rejects", "", "write bad lines to this file, and import the others")
-	f.StringVar((*string)(&o.Overlap), "overlap", "", "for lines that the ledger has from another file: keep (for logs), refuse, skip (the default with --follow) or append. Without it, only a clear overlap is refused")
+	f.StringVar((*string)(&o.Overlap), "overlap", "", "for lines that the ledger has from another file: keep (for logs), refuse (the default for files), skip (the default with --follow) or append")
 	f.BoolVar(&o.Packed, "packed", false, "store many lines in one entry: faster and smaller, but a receipt shows the whole pack")
 	f.IntVar(&o.Lookback, "lookback", entries.LookbackDefault, "look for an overlap in this many of the collection's newest entries")
 	command.AddYes(c)

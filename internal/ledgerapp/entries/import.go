@@ -1,7 +1,6 @@
 package entries
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"errors"
@@ -9,6 +8,7 @@ import (
 	"io"
 	"math"
 	"net/http"
+	"regexp"
 	"slices"
 	"time"
 
@@ -30,7 +30,7 @@ type ImportOptions struct {
 	Packed   bool       // many lines become one entry
 	Warn     func(message string)
 
-	LookbackChosen bool // by the user, so that it holds for small files too
+	LookbackChosen bool // by the user, so that it limits each search
 
 	Encoding string // the code page of lines that are not UTF-8
 	Table    logfile.Table
@@ -38,9 +38,9 @@ type ImportOptions struct {
 	// Preview gets the first entries of a table before its first import writes them. An error ends the import. It may be nil.
 	Preview func(name string, contents []string) error
 
-	// Set by Import: the last line of each file, and whether a search has found that the caller has written it.
-	// So one search serves all files of which the ledger has recorded no writer.
-	ownEnds map[fingerprint]bool
+	// Set by Import and Follow:
+	cache *lineCache
+	ends  map[fingerprint]*writers // for the last line of each file, once a search has looked for it
 
 	// Set by Follow:
 	following, skipsByDefault bool
@@ -128,22 +128,24 @@ type ImportFile struct {
 // Import appends the entries of files that the ledger lacks, and calls done when those of a file are
 // committed. Entries cannot be deleted, so it checks the lines of all files before it writes any.
 func (l *Ledger) Import(ctx context.Context, files []ImportFile, o ImportOptions, done func(Imported) error) error {
+	o.cache, o.ends = &lineCache{}, map[fingerprint]*writers{}
 	checked := make([]*importFile, len(files))
-	o.ownEnds = map[fingerprint]bool{}
 	for i, file := range files {
 		checked[i] = newImportFile(file, &o)
-		checked[i].rotated = o.grows() && isRotated(file, files[i+1:])
-		if err := checked[i].validate(ctx); err != nil {
-			return fmt.Errorf("nothing was imported: %s: %w", file.Name, err)
+	}
+	err := markRotated(checked, &o)
+	if err != nil {
+		return withAdvice(fmt.Errorf("nothing was imported: %w", err), "name the files of the log one by one, the oldest first")
+	}
+	for _, f := range checked {
+		err := f.validate(ctx)
+		if err != nil {
+			return fmt.Errorf("nothing was imported: %s: %w", f.name, err)
 		}
-		o.ownEnds[fingerprintOf(checked[i].last.Entry)] = false
+		o.ends[fingerprintOf(f.last.Entry)] = nil
 	}
 	var places map[*importFile]*resumption
 	if o.Overlap == OverlapKeep {
-		err := checkOrder(checked)
-		if err != nil {
-			return withAdvice(fmt.Errorf("nothing was imported: %w", err), "name the files of the log one by one, the oldest first")
-		}
 		places, err = l.placeFiles(ctx, checked, &o)
 		if err != nil {
 			return withAdvice(fmt.Errorf("nothing was imported: %w", err), "run the command again")
@@ -173,34 +175,34 @@ func (l *Ledger) Import(ctx context.Context, files []ImportFile, o ImportOptions
 	return nil
 }
 
-// isRotated reports whether the program has left a file of its log, and has written to one of the later files.
-// A later file that is empty does not show that. Nor does one that begins with the whole file, which may be a half-made copy of it.
-// Nor does one that is older or compressed: app.log* names the file that grows first.
-func isRotated(file ImportFile, later []ImportFile) bool {
-	return slices.ContainsFunc(later, func(next ImportFile) bool {
-		if next.Text.Size() == 0 || next.Modified.Before(file.Modified) {
-			return false
-		}
-		_, compressed, err := logfile.Unpack(io.NewSectionReader(next.Text, 0, next.Text.Size()))
-		return err == nil && !compressed && !beginsWith(next.Text, file.Text)
-	})
-}
+// rotatedSuffix is what a rotation adds to the name of a log: a number or a date.
+var rotatedSuffix = regexp.MustCompile(`[.-]\d`)
 
-// beginsWith leaves an error to the next reading of the files, and then reports true.
-func beginsWith(text, start *io.SectionReader) bool {
-	a, b := make([]byte, 4096), make([]byte, 4096)
-	for at := int64(0); at < start.Size(); at += int64(len(a)) {
-		inStart, errStart := start.ReadAt(a, at)
-		inText, errText := text.ReadAt(b[:inStart], at)
-		err := cmp.Or(errText, errStart)
-		if err != nil && !errors.Is(err, io.EOF) {
-			return true
+// markRotated applies the rule that a command names the files of a log with the oldest first: a file is rotated if a later
+// one has text. It refuses the order that a shell gives for app.log*, in which rotated files would be taken for new ones.
+// Some programs number their files upwards, so the times must agree with the names.
+func markRotated(files []*importFile, o *ImportOptions) error {
+	if o.Source == "" && o.Overlap != OverlapKeep {
+		return nil
+	}
+	named := map[string]*importFile{}
+	live := 0
+	for i, f := range files {
+		for _, suffix := range rotatedSuffix.FindAllStringIndex(f.name, -1) {
+			log := named[f.name[:suffix[0]]]
+			if log != nil && !f.modified.After(log.modified) {
+				return fmt.Errorf("%s is named before its rotated file %s", log.name, f.name)
+			}
 		}
-		if !bytes.Equal(a[:inStart], b[:inText]) {
-			return false
+		named[f.name] = f
+		if f.text.Size() > 0 {
+			live = i
 		}
 	}
-	return true
+	for _, f := range files[:live] {
+		f.rotated = o.grows()
+	}
+	return nil
 }
 
 func newImportFile(file ImportFile, o *ImportOptions) *importFile {
@@ -215,12 +217,9 @@ func (r *resumption) run(ctx context.Context) (Imported, error) {
 		return f.result(f.Source, 0), nil
 	}
 	err := r.find(ctx)
-	if err == nil && r.known > 0 {
-		err = r.checkWriter(ctx, &f.input, r.source, r.last)
-	}
 	base := r.committed.Sequence
 	if err == nil && !r.done() && base == 0 {
-		err = r.checkOtherReading(ctx, r.source, &f.input, f.allRecords(ctx), r.logEnd())
+		err = r.checkOtherReading(ctx, r.source, &f.input, f.allRecords(ctx), r.reach())
 	}
 	if err == nil && !r.done() {
 		err = r.commitRest(ctx)

@@ -24,6 +24,7 @@ type importer struct {
 	source    string
 	committed wire.Source // how far the ledger has the source
 	writer    string      // of its last entry, if the ledger has recorded that
+	seqno     synod.SeqNo // of that entry, if the node tells it
 	readAt    synod.TxID  // the ledger's newest transaction at that time
 }
 
@@ -53,6 +54,7 @@ func (im *importer) refresh(ctx context.Context) error {
 	}
 	im.committed = state.Source
 	im.writer = state.Writer
+	im.seqno = state.SeqNo
 	im.readAt = res.TxID
 	return nil
 }

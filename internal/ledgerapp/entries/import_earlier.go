@@ -7,9 +7,11 @@ import (
 	"errors"
 	"fmt"
 	"iter"
+	"math"
 	"slices"
 	"strings"
 
+	"synod"
 	"synod/internal/base/hint"
 	"synod/internal/ledgerapp/entries/logfile"
 	"synod/internal/ledgerapp/wire"
@@ -27,6 +29,7 @@ type disputedRows struct {
 	// Without --encoding, a run has set the converted rows aside, and has stored those around them.
 	first, converted, next fingerprint // the first row that is not converted, the first that is, and the next that is not
 	convertedLine          int
+	firstContents          string
 }
 
 // plain leaves what all readings of a row have in common.
@@ -77,6 +80,7 @@ func (in *input) disputedRows(records iter.Seq2[logfile.Record, error]) (*disput
 			d.converted, d.convertedLine = fingerprintOf(e), r.Line
 		case !r.Converted && d.next == 0:
 			d.first = cmp.Or(d.first, fingerprintOf(e))
+			d.firstContents = cmp.Or(d.firstContents, e.Contents)
 			if d.converted != 0 {
 				d.next = fingerprintOf(e)
 			}
@@ -85,10 +89,79 @@ func (in *input) disputedRows(records iter.Seq2[logfile.Record, error]) (*disput
 	return d, nil
 }
 
+// reach says how far a search must go back, even beyond the lookback: to a transaction, and on over a number of the
+// caller's lines. Its zero value is the whole collection.
+type reach struct {
+	seqno synod.SeqNo
+	lines uint64
+
+	// isWhole is asked at the end of that, if the collection has older lines.
+	isWhole func(context.Context, *disputedRows) (bool, error)
+}
+
+// covers reports whether the search must go on to a line, and counts that line.
+func (r *reach) covers(s storedLine) bool {
+	switch {
+	case s.id.SeqNo > r.seqno:
+	case r.lines == 0:
+		return false
+	case s.other == "":
+		r.lines--
+	}
+	return true
+}
+
+// reach spares a new file the search of the whole collection. An earlier import of the file has a source: one of
+// the file's log, or one that its first entry names.
+func (r *resumption) reach() reach {
+	if r.suspect.name == "" {
+		return reach{seqno: math.MaxUint64, isWhole: r.hasOtherSource}
+	}
+	return reach{seqno: r.suspect.seqno, lines: r.suspect.state.Sequence, isWhole: r.hasOtherSource}
+}
+
+// hasOtherSource reports whether an import has begun with an entry that any reading makes the file's first.
+func (r *resumption) hasOtherSource(ctx context.Context, d *disputedRows) (bool, error) {
+	starts, err := r.file.otherStarts(ctx)
+	if err != nil {
+		return false, err
+	}
+	if d.first != 0 && !slices.Contains(starts, d.firstContents) {
+		starts = append(starts, d.firstContents)
+	}
+	for _, contents := range starts {
+		first := r.file.opening
+		first.Contents = contents
+		im, err := r.sourceFrom(ctx, first)
+		if err != nil {
+			return false, err
+		}
+		rest, err := im.openRemainder(ctx)
+		if err != nil {
+			return false, err
+		}
+		if im.committed.Sequence > 0 || rest.isBegun() {
+			return true, nil
+		}
+	}
+	return false, nil
+}
+
+// otherStarts returns the contents with which other readings of a table begin.
+func (f *importFile) otherStarts(ctx context.Context) ([]string, error) {
+	if f.Format != FormatCSV {
+		return nil, nil
+	}
+	text, options, err := f.unpack(f.text.reader(ctx))
+	if err != nil {
+		return nil, err
+	}
+	return logfile.FirstEntries(text, options, f.opening.line)
+}
+
 // checkOtherReading searches the collection before the first entry of a source is written. Any table can have been
-// read with other names or another separator. since is a line that is older than the input, or zero. Beyond the usual
-// lookback, the search ends there.
-func (l *Ledger) checkOtherReading(ctx context.Context, source string, in *input, records iter.Seq2[logfile.Record, error], since fingerprint) error {
+// read with other names or another separator.
+func (l *Ledger) checkOtherReading(ctx context.Context, source string, in *input, records iter.Seq2[logfile.Record, error], far reach) error {
 	if in.Format != FormatCSV && !in.converted {
 		return nil
 	}
@@ -98,24 +171,32 @@ func (l *Ledger) checkOtherReading(ctx context.Context, source string, in *input
 	}
 	var d *disputedRows
 	var failed error
-	hasEmpty, older := false, false
+	hasEmpty, whole := false, false
 	has := map[fingerprint]bool{}
-	err = im.newestLines(ctx, in.onlyCollection(), in.wholeSearch(), func(e wire.Entry, place int) bool {
+	err = im.eachStored(ctx, in, in.onlyCollection(), func(s storedLine) bool {
 		if d == nil { // most collections of a first import are empty
 			d, failed = in.disputedRows(records)
 		}
-		exact, values := fingerprintOf(e), outline(e.Contents)
-		line := d.lines[fingerprintWith(e, values)]
+		if failed != nil || !s.within(in.wholeSearch()) {
+			return false
+		}
+		covered := far.covers(s)
+		if !whole && !covered && !s.within(in.Lookback) {
+			whole, failed = far.isWhole(ctx, d)
+			if !whole {
+				return false
+			}
+		}
+		line := d.lines[s.values]
 		switch {
-		case exact == d.first || exact == d.converted || exact == d.next:
-			has[exact] = true
-		case line > 0 && !d.entries[exact]:
-			failed = otherReading(fmt.Sprintf("entry %s has the values of line %d with other names, cells or spaces", e.TransactionID, line))
-		case d.empty && len(values) > 1 && strings.Trim(values, ",") == "":
+		case s.exact == d.first || s.exact == d.converted || s.exact == d.next:
+			has[s.exact] = true
+		case line > 0 && !d.entries[s.exact]:
+			failed = otherReading(fmt.Sprintf("entry %s has the values of line %d with other names, cells or spaces", s.id, line))
+		case d.empty && s.empty:
 			hasEmpty = true
 		}
-		older = older || (exact == since && !d.entries[exact])
-		return failed == nil && (!older || -place < in.Lookback)
+		return failed == nil
 	})
 	switch {
 	case err != nil || failed != nil || d == nil:
@@ -126,16 +207,6 @@ func (l *Ledger) checkOtherReading(ctx context.Context, source string, in *input
 		return otherReading(fmt.Sprintf("the ledger has the lines around line %d, which a run without --encoding sets aside", d.convertedLine))
 	}
 	return nil
-}
-
-// logEnd returns the last line that the ledger had of the log's earlier files before this run, or zero. The file is newer.
-func (r *resumption) logEnd() fingerprint {
-	for _, earlier := range slices.Backward(r.before) {
-		if r.file.grows() && earlier.known > 0 {
-			return fingerprintOf(earlier.last.Entry)
-		}
-	}
-	return 0
 }
 
 func otherReading(sign string) error {
@@ -152,7 +223,7 @@ func (r *resumption) checkCutLine(ctx context.Context, s sourceEntry, most int) 
 		return nil
 	}
 	var cuts []sourceEntry
-	err := r.newestLines(ctx, f.collection, most, func(e wire.Entry, _ int) bool {
+	err := r.newestLines(ctx, f.collection, most, func(e wire.Entry) bool {
 		start := e.Contents
 		if f.Format == FormatCSV {
 			start = strings.TrimSuffix(start, `"}`)
@@ -172,9 +243,6 @@ func (r *resumption) checkCutLine(ctx context.Context, s sourceEntry, most int) 
 		}
 		if source.state == cut.after {
 			advice := "put the lines from there on into a new file, and import a file that grows with --overlap keep. If this is another file, pass --overlap append"
-			if f.Overlap == OverlapKeep {
-				advice = "leave this file out from now on, and import its lines from there on with another --source. Name only the files of one log in a command"
-			}
 			return hint.Add(fmt.Errorf("an earlier run has imported only the start of line %d, at which the file ended then", s.line), advice)
 		}
 	}

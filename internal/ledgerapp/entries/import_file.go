@@ -24,11 +24,10 @@ type importFile struct {
 	// Set by validate:
 	first      []sourceEntry // the first runMax entries, without their contents; they name the source
 	last       sourceEntry
-	novel      []uint64      // the numbers of the first innerRunMax entries that equal no earlier one
-	opening    sourceEntry   // the first entry
-	tail       []fingerprint // the last runMax entries, without the first one
-	collection string        // of all entries; empty if they have several
-	oneArray   bool          // the only entry is a JSON array
+	novel      []uint64    // the numbers of the first innerRunMax entries that equal no earlier one
+	opening    sourceEntry // the first entry
+	collection string      // of all entries; empty if they have several
+	oneArray   bool        // the only entry is a JSON array
 }
 
 // errEnough ends a pass over a file early.
@@ -81,8 +80,6 @@ func (f *importFile) validate(ctx context.Context) error {
 			if len(f.first) == 0 {
 				f.opening = s
 				f.collection = s.CollectionID
-			} else {
-				f.tail = append(f.tail[max(0, len(f.tail)+1-runMax):], fingerprintOf(s.Entry))
 			}
 			if s.CollectionID != f.collection {
 				f.collection = ""

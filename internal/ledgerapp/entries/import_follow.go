@@ -22,6 +22,7 @@ const gatherTime = 50 * time.Millisecond
 func (l *Ledger) Follow(ctx context.Context, name string, pipe io.Reader, o ImportOptions) (Imported, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
+	o.cache, o.ends = &lineCache{}, map[fingerprint]*writers{}
 	o.following, o.skipsByDefault = true, o.Overlap == ""
 	o.Overlap = cmp.Or(o.Overlap, OverlapSkip) // tail begins with lines that it has printed before
 	f := &follower{input: input{ImportOptions: &o, name: name}, importer: &importer{Ledger: l}}
@@ -125,7 +126,7 @@ func (f *follower) take(ctx context.Context, batch []logfile.Record, entries []s
 		return err
 	}
 	if f.at.Sequence == 0 && f.Overlap != OverlapKeep {
-		err = f.checkOtherReading(ctx, f.source, &f.input, withoutErrors(batch), 0)
+		err = f.checkOtherReading(ctx, f.source, &f.input, withoutErrors(batch), reach{})
 	}
 	if err == nil {
 		err = f.preview(f.at, entries)
@@ -197,7 +198,7 @@ func (f *follower) openSource(ctx context.Context, first sourceEntry) error {
 // withoutOverlap drops the entries at the start that the ledger has from another input.
 func (f *follower) withoutOverlap(ctx context.Context, entries []sourceEntry) (_ []sourceEntry, err error) {
 	if f.comparison == nil {
-		f.rest, f.comparison, err = f.beginComparison(ctx, f.onlyCollection(), f.Lookback, f.own)
+		f.rest, f.comparison, err = f.beginComparison(ctx, &f.input, f.onlyCollection(), f.own)
 		if err != nil {
 			return nil, err
 		}
@@ -207,12 +208,12 @@ func (f *follower) withoutOverlap(ctx context.Context, entries []sourceEntry) (_
 	c.inner, c.later, c.laterLine = run{}, 0, 0
 	inHead := c.add(entries)
 	if c.inner.rare >= innerRunMax && f.Overlap != OverlapKeep {
-		return nil, c.inner.refuse(pipeHint)
+		return nil, overlapError(c.inner.String(), pipeHint)
 	}
-	if err := c.refuseLater(false, pipeHint); err != nil && f.Overlap == OverlapRefuse {
-		return nil, err
+	if c.all.found > 0 && f.Overlap == OverlapRefuse {
+		return nil, c.refusal(pipeHint)
 	}
-	f.warnOfLater(c, f.Overlap == OverlapRefuse)
+	f.warnOfLater(c, false)
 	if f.written > 0 {
 		return entries, nil
 	}
@@ -225,8 +226,12 @@ func (f *follower) withoutOverlap(ctx context.Context, entries []sourceEntry) (_
 		c.afterHead = true // it is written now, so more of it must not be skipped
 		return entries, nil
 	}
-	if inHead > 0 {
+	switch {
+	case inHead == 0:
+	case f.rule.skippedBefore:
 		err = f.checkWriter(ctx, &f.input, f.rest.head.source, entries[inHead-1])
+	case c.head.other != "" && f.needsOwnLines():
+		err = f.fromAnotherUser(c.head.other, entries[inHead-1])
 	}
 	if err != nil {
 		return nil, err

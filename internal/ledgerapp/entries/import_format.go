@@ -38,7 +38,9 @@ const (
 	encodingHint = "if the file has a code page, name it. For Excel on Windows in Western Europe or America, pass --encoding windows-1252"
 	rejectsHint  = "--rejects FILE sets bad lines aside, and imports the others"
 	logHint      = "if it is a log that is still being written or was rotated, --format jsonl with --overlap keep takes each whole line of JSON as it is, and lets the rest wait"
-	growsHint    = "if the file is still being written, --overlap keep imports its whole lines, and lets the rest wait"
+	rotatedHint  = "a later file of the command has text, so this one counts as rotated. If it still grows, name it last. " +
+		"If the program will end the line, run the command again then. If the line is whole, add its line end"
+	growsHint = "if the file is still being written, --overlap keep imports its whole lines, and lets the rest wait"
 )
 
 var (
@@ -112,6 +114,8 @@ func (in *input) badLine(r logfile.Record, cause error, first bool) error {
 		return hint.Add(err, "leave out --collection to keep the collection of each line, or remove collectionId from the lines")
 	case errors.Is(cause, logfile.ErrNotUTF8):
 		return hint.Add(err, encodingHint+". "+rejectsHint)
+	case errors.Is(cause, logfile.ErrNoLineEnd):
+		return hint.Add(err, rotatedHint+". "+rejectsHint)
 	case first && wantsJSON && arrayStart.Match(bytes.TrimPrefix(r.Raw, []byte("\uFEFF"))):
 		return hint.Add(err, "--format json-array makes an entry of each element of an array")
 	case in.wholeFiles() && (r.CutOff || first && bytes.HasPrefix(r.Raw, []byte{0})):

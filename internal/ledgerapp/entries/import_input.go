@@ -53,18 +53,27 @@ func chain(at wire.Source, entries []sourceEntry) wire.Source {
 	return at
 }
 
-// records yields the records of r. Nobody adds to a line of a gzip file that is whole.
-func (in *input) records(r io.Reader) iter.Seq2[logfile.Record, error] {
+// unpack returns the text of r, and how to read it. Nobody adds to a line of a gzip file that is whole. But a program
+// can still end the last line of a rotated file, so that line is never stored. Nor can it wait, because nobody may ever end it.
+func (in *input) unpack(r io.Reader) (io.Reader, logfile.Options, error) {
 	text, compressed, err := logfile.Unpack(r)
 	if err == nil && !in.wholeFiles() {
 		err = logfile.SkipNULs(text)
 	}
+	page, _ := logfile.FindCodePage(in.Encoding) // Check has reported a wrong name
+	return text, logfile.Options{
+		Format: formats[in.Format], CodePage: page, Table: in.Table,
+		Finished: !in.grows() || in.rotated || compressed, WantsLineEnd: in.rotated && !compressed,
+	}, err
+}
+
+// records yields the records of r.
+func (in *input) records(r io.Reader) iter.Seq2[logfile.Record, error] {
+	text, options, err := in.unpack(r)
 	if err != nil {
 		return func(yield func(logfile.Record, error) bool) { yield(logfile.Record{}, err) }
 	}
-	page, _ := logfile.FindCodePage(in.Encoding) // Check has reported a wrong name
-	finished := !in.grows() || in.rotated || compressed
-	return logfile.Records(text, logfile.Options{Format: formats[in.Format], Finished: finished, CodePage: page, Table: in.Table})
+	return logfile.Records(text, options)
 }
 
 // recordBatch is a limited number of records.

@@ -27,7 +27,25 @@ func (g *rotatedLog) lineUps(files []*namedFile) (ways []lineUp) {
 		}
 		ways = slices.Insert(ways, 0, slices.Concat(earlier, g.newest))
 	}
-	return slices.DeleteFunc(ways, func(way lineUp) bool { return !g.fits(way, files) })
+	ways = slices.DeleteFunc(ways, func(way lineUp) bool { return !g.fits(way, files) })
+	regular := slices.DeleteFunc(slices.Clone(ways), func(way lineUp) bool { return way.needsLateWrite(files) })
+	if len(regular) > 0 {
+		return regular
+	}
+	return ways
+}
+
+// needsLateWrite reports whether a way takes a few equal lines for the sign that a program has written to its file after
+// the rotation. Any other way is likelier. A last line that has waited for its line end is no such write.
+func (way lineUp) needsLateWrite(files []*namedFile) bool {
+	for i, source := range way[:len(way)-1] {
+		f := files[i]
+		grown := source.state != f.end && source.state != f.lineEnded && source != f.earlier
+		if grown && f.different(source.state) < runMax {
+			return true
+		}
+	}
+	return false
 }
 
 func (g *rotatedLog) fits(way lineUp, files []*namedFile) bool {
@@ -37,12 +55,6 @@ func (g *rotatedLog) fits(way lineUp, files []*namedFile) bool {
 	for i, source := range way {
 		f := files[i]
 		if !f.continues(source) {
-			return false
-		}
-		// A program can write to its file after the rotation. But a few equal lines do not show that it has.
-		// A last line that has waited for its line end is no such write.
-		grownLate := i < len(way)-1 && source.state != f.end && source.state != f.lineEnded && source != f.earlier
-		if grownLate && f.different(source.state) < runMax {
 			return false
 		}
 		longest := f.longestStart(g.newest, nil).state

@@ -3,12 +3,10 @@ package entries
 import (
 	"context"
 	"errors"
-	"fmt"
-	"regexp"
 	"slices"
 	"strconv"
-	"strings"
 
+	"synod"
 	"synod/internal/base/sha256hex"
 	"synod/internal/ledgerapp/entries/logfile"
 	"synod/internal/ledgerapp/wire"
@@ -25,6 +23,7 @@ const strayFilesMax = 16
 type knownFile struct {
 	name  string
 	state wire.Source
+	seqno synod.SeqNo // of its last entry, or 0
 }
 
 // origin says whether a log's first run has found files of an import without OverlapKeep. Only their text identifies
@@ -123,7 +122,7 @@ func (l *Ledger) openLog(ctx context.Context, o *ImportOptions, last uint64) (*r
 
 func (l *Ledger) knownFile(ctx context.Context, name string) (knownFile, error) {
 	im, err := l.openSource(ctx, name)
-	return knownFile{name, im.committed}, err
+	return knownFile{name, im.committed, im.seqno}, err
 }
 
 // sourceName names a file of the log. Ledgers store these names, so the rule must never change.
@@ -243,23 +242,6 @@ func withoutPartialCopies(all []*importFile) (files []*importFile) {
 	return files
 }
 
-// rotatedSuffix is what a rotation adds to the name of a log: a number or a date.
-var rotatedSuffix = regexp.MustCompile(`^[.-]\d`)
-
-// checkOrder refuses the order that a shell gives for app.log*. In that order, rotated files would be taken for new
-// ones, and stored again. Some programs number their files upwards, so the times must agree with the names.
-func checkOrder(files []*importFile) error {
-	for i, f := range files {
-		for _, later := range files[i+1:] {
-			suffix, found := strings.CutPrefix(later.name, f.name)
-			if found && rotatedSuffix.MatchString(suffix) && !later.modified.After(f.modified) {
-				return fmt.Errorf("%s is named before its rotated file %s", f.name, later.name)
-			}
-		}
-	}
-	return nil
-}
-
 // placeFiles returns the source of each file that counts, and where its new entries begin.
 func (l *Ledger) placeFiles(ctx context.Context, all []*importFile, o *ImportOptions) (map[*importFile]*resumption, error) {
 	g, err := l.openLog(ctx, o, uint64(len(all))+strayFilesMax)
@@ -291,6 +273,11 @@ func (l *Ledger) placeFiles(ctx context.Context, all []*importFile, o *ImportOpt
 	for _, source := range way {
 		taken[source.name] = true
 	}
+	// If no file continues the log's newest source, the log may have the first new file in another reading.
+	var unmatched knownFile
+	if len(way) == 0 && len(g.newest) > 0 {
+		unmatched = g.newest[0]
+	}
 	places := map[*importFile]*resumption{}
 	for i, f := range files {
 		var source knownFile
@@ -299,49 +286,19 @@ func (l *Ledger) placeFiles(ctx context.Context, all []*importFile, o *ImportOpt
 		} else {
 			source = g.stray(f, way, taken)
 		}
+		var suspect knownFile
 		if source.name == "" {
-			err = g.checkCutLines(ctx, f, files)
 			source = g.nextFile()
-		}
-		if err != nil {
-			return nil, fmt.Errorf("%s: %w", f.name, err)
+			suspect, unmatched = unmatched, knownFile{} // the later files are newer than this one
 		}
 		taken[source.name] = true
 		im := &importer{Ledger: l, source: source.name, committed: source.state}
 		places[f.importFile] = &resumption{
 			importer: im, file: f.importFile, known: source.state.Sequence, last: f.starts[source.state],
-			numbered: source != f.earlier,
+			numbered: source != f.earlier, suspect: suspect,
 		}
 	}
 	return places, nil
-}
-
-// checkCutLines refuses a rotated file that seems new only because the program has ended its last line after a run
-// took that line for whole. A source of one line is no sign: the lines of two files can be 1 and 10.
-func (g *rotatedLog) checkCutLines(ctx context.Context, f *namedFile, files []*namedFile) error {
-	if f == files[len(files)-1] {
-		return nil
-	}
-	for _, source := range g.newest[max(0, len(g.newest)-len(files)):] {
-		continued := slices.ContainsFunc(files, func(other *namedFile) bool { return other.continues(source) })
-		if continued || source.state.Sequence < 2 || source.state.Sequence > f.end.Sequence {
-			continue
-		}
-		last, err := f.readAs(ctx, 0, source.state)
-		if err != nil {
-			return err
-		}
-		im, err := g.openSource(ctx, source.name)
-		if err != nil {
-			return err
-		}
-		r := &resumption{importer: im, file: f.importFile}
-		err = r.checkCutLine(ctx, last, f.Lookback)
-		if err != nil {
-			return err
-		}
-	}
-	return nil
 }
 
 // warnOfEqualLines looks for the new lines in the ledger: a new file may be a copy, and an import without OverlapKeep may
@@ -355,7 +312,7 @@ func (r *resumption) warnOfEqualLines(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	w, err := now.window(ctx, r.file.collection, r.file.Lookback, r.last)
+	w, err := now.window(ctx, &r.file.input, r.file.collection, r.last)
 	if err != nil {
 		return err
 	}

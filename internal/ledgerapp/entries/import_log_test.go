@@ -7,6 +7,8 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -51,19 +53,25 @@ func TestWhichLinesAnImportStores(t *testing.T) {
 		runs          []string
 		want, warning string // the lines of the last run's user, and a part of that run's warnings or error
 	}{
-		"repeat at a rotation":      {[]string{": s a b t", ": s a b t | a b u", ": s a b t | a b u | v"}, "s a b t a b u v", ""},
+		"repeat at a rotation":      {[]string{": s a b t", ": s a b t | a b u"}, "s a b t", "2 lines from line 1 on"},
+		"keep after that refusal":   {[]string{": s a b t", ": s a b t | a b u", "keep: s a b t | a b u", "keep: s a b t | a b u | v"}, "s a b t a b u v", ""},
+		"one equal line":            {[]string{": a b c", ": x y b z"}, "a b c", "1 line from line 3 on"},
+		"append equal lines":        {[]string{": a b c", "append: x b", ": x b y"}, "a b c x b y", ""},
+		"skip a corrected row":      {[]string{": a b c d", "skip: a x c d"}, "a b c d", "3 lines from line 1 on"},
+		"skip a corrected last row": {[]string{": a b c d", "skip: a b c x"}, "a b c d", "3 lines from line 1 on"},
+		"skip keeps a banner":       {[]string{": s a b", "skip: s x y"}, "s a b s x y", "taken for a new file"},
 		"window after its file":     {[]string{": s a b", "bob : x", ": s a b | a b u"}, "s a b", "overlaps"},
 		"equal files warn":          {[]string{": a b", ": a b | a b c"}, "a b c", "equal those of"},
 		"equal lines warn":          {[]string{": a a", ": a a a"}, "a a a", "all equal"},
 		"another user's file":       {[]string{": a", "bob : a"}, "", "from another user"},
 		"another user's start":      {[]string{": a b", "bob : a b c"}, "", "from another user"},
-		"another user's longer one": {[]string{": a b c", "bob : a b"}, "", "from another user"},
+		"another user's longer one": {[]string{": a b c", "bob : a b"}, "", "overlaps"},
 		"skip another user's":       {[]string{": a b", "bob skip: a b c", "bob : a b c d"}, "c d", ""},
 		"growth is quiet":           {[]string{": a b", ": a b c"}, "a b c", ""},
 		"keep another user's":       {[]string{"keep: a", "bob keep: a", "bob keep: a"}, "a", ""},
 		"keep beside an import":     {[]string{": a", "bob keep: a"}, "a", "has the same"},
 		"keep equal files":          {[]string{"keep: a a", "keep: a a | a a a"}, "a a a a a", "has the same"},
-		"keep after an import":      {[]string{": a b | a c", "keep: a b | a c d | a", "keep: a b | a c d | a e", "keep: a c d | a e f"}, "a b a c d a e f", ""},
+		"keep after an import":      {[]string{"append: a b | a c", "keep: a b | a c d | a", "keep: a b | a c d | a e", "keep: a c d | a e f"}, "a b a c d a e f", ""},
 		"keep with an older file":   {[]string{": a b", "keep: x | a b c", "keep: x | a b c d | e"}, "a b x c d e", "a file before it was not"},
 		"keep after one's own":      {[]string{": a b", "bob keep: b", "bob keep: b | a b"}, "b a b", "has the same"},
 		"keep a forgotten file":     {[]string{"keep: a b | c", "keep: c | a b d"}, "a b c a b d", "has the same"},
@@ -72,7 +80,7 @@ func TestWhichLinesAnImportStores(t *testing.T) {
 		"keep two logs as one":      {[]string{"keep: a b", "keep: c d", "keep: a b e"}, "a b c d e", "its own --source"},
 		"refuse in any order":       {[]string{": a b c d", "refuse: x d y b"}, "a b c d", "2 lines from line 2 on"},
 		"refuse in reverse":         {[]string{": a b", "refuse: b a"}, "a b", "overlaps"},
-		"any order warns":           {[]string{": a b c d", ": x d y b"}, "a b c d x d y b", "2 lines from line 2 on"},
+		"any order":                 {[]string{": a b c d", ": x d y b"}, "a b c d", "2 lines from line 2 on"},
 		"skip in any order":         {[]string{": a b c", "skip: x c y y a a"}, "a b c x y y a", "2 lines skipped"},
 		"skip resumes":              {[]string{": a b c", "skip: x c y y a a", "skip: x c y y a a y z", "skip: x c y y a a y z"}, "a b c x y y a y z", ""},
 		"skip must be given again":  {[]string{": a b c", "skip: x c a", ": x c a"}, "a b c x", "--overlap skip before"},
@@ -149,16 +157,18 @@ func TestLogThatIsNamedBeforeItsRotatedFileIsRefused(t *testing.T) {
 		{"app.log.2", ann.tick(), false}, // numbered upwards
 		{"app.log.errors", older, false},
 	} {
-		u := ann.in(c.second)
-		err := u.run(ImportOptions{Overlap: OverlapKeep}, 0, fileWith("app.log", []byte("a\n"), newer), fileWith(c.second, []byte("b\n"), c.modified))
-		refused := err != nil && strings.Contains(err.Error(), "named before its rotated file "+c.second)
-		want := []string{"a", "b"}
-		if c.refused {
-			want = nil
-		}
-		got, _ := u.stored()
-		if refused != c.refused || !slices.Equal(got, want) {
-			t.Errorf("%s: got %q, %v", c.second, got, err)
+		for _, o := range []ImportOptions{{Overlap: OverlapKeep}, {Source: "log"}} {
+			u := ann.in(c.second + o.Source)
+			err := u.run(o, 0, fileWith("app.log", []byte("a\n"), newer), fileWith(c.second, []byte("b\n"), c.modified))
+			refused := err != nil && strings.Contains(err.Error(), "named before its rotated file "+c.second)
+			want := []string{"a", "b"}
+			if c.refused {
+				want = nil
+			}
+			got, _ := u.stored()
+			if refused != c.refused || !slices.Equal(got, want) {
+				t.Errorf("%s: got %q, %v", u.collection, got, err)
+			}
 		}
 	}
 }
@@ -296,28 +306,39 @@ func TestSeededRotationsLoseNoLine(t *testing.T) {
 	}
 }
 
-func TestLastLineOfARotatedFileIsStoredOnce(t *testing.T) {
+func TestLastLineOfARotatedFileIsStoredWholeOrRefused(t *testing.T) {
 	ann := newMockLedger(t).user("ann")
-	// A run has the texts of the log's files, with a space for each line end.
+	// A run has the texts of the log's files, with a space for each line end. A file that begins with "z:" is compressed.
 	for name, c := range map[string]struct {
-		runs [][]string
-		want string
+		runs    [][]string
+		refused int // the run, counted from 1
+		want    string
 	}{
-		"the program has gone on":        {[][]string{{"a b", "c d"}}, "a b c"},
-		"the new file is empty":          {[][]string{{"a b", ""}}, "a"},
-		"the program ends the line late": {[][]string{{"a b", ""}, {"a bc ", "d "}}, "a bc d"},
-		"the line has waited":            {[][]string{{"a b"}, {"a b", ""}, {"a b", "c "}, {"a b", "c d "}}, "a b c d"},
-		"an empty file between":          {[][]string{{"a b", "", "c "}}, "a b c"},
-		"the log went on without it":     {[][]string{{"a ", "c "}, {"a b", "c d "}}, "a c b d"},
+		"the program has gone on":          {[][]string{{"a b", "c "}}, 1, ""},
+		"the new file is empty":            {[][]string{{"a b", ""}}, 0, "a"},
+		"an empty file between":            {[][]string{{"a b", "", "c "}}, 1, ""},
+		"a half-made copy":                 {[][]string{{"a b", "a bc "}}, 1, ""},
+		"the line ends before the next":    {[][]string{{"a b", ""}, {"a bc ", "d "}}, 0, "a bc d"},
+		"the line ends after the next":     {[][]string{{"a b", "x "}, {"a bc ", "x y "}}, 1, "a bc x y"},
+		"the line begins after the next":   {[][]string{{"a ", "x "}, {"a b", "x y "}, {"a bc ", "x y "}}, 2, "a x bc y"},
+		"the file is compressed":           {[][]string{{"a b"}, {"a b", "c "}, {"z:a b", "c "}, {"z:a b", "c d "}}, 2, "a b c d"},
+		"the log went on without the line": {[][]string{{"a ", "c "}, {"z:a b", "c d "}}, 0, "a c b d"},
 	} {
 		for _, o := range []ImportOptions{{Overlap: OverlapKeep}, {Source: "log"}} {
 			u := ann.in(name + o.Source)
-			for _, texts := range c.runs {
+			for i, texts := range c.runs {
 				var files []ImportFile
 				for _, text := range texts {
-					files = append(files, fileWith("log", []byte(strings.ReplaceAll(text, " ", "\n")), time.Time{}))
+					plain, compressed := bytes.CutPrefix([]byte(strings.ReplaceAll(text, " ", "\n")), []byte("z:"))
+					if compressed {
+						plain = asGzip(plain)
+					}
+					files = append(files, fileWith("log", plain, time.Time{}))
 				}
-				testkit.NoError(t, u.run(o, 0, files...))
+				err := u.run(o, 0, files...)
+				if (err != nil) != (i+1 == c.refused) || (err != nil && !strings.Contains(err.Error(), "line 2: it has no line end")) {
+					t.Errorf("%s, run %d: got %v", u.collection, i+1, err)
+				}
 			}
 			got, _ := u.stored()
 			if strings.Join(got, " ") != c.want {
@@ -327,52 +348,28 @@ func TestLastLineOfARotatedFileIsStoredOnce(t *testing.T) {
 	}
 }
 
-func TestHalfMadeCopyOfALogGivesNoPartOfALine(t *testing.T) {
-	u := newMockLedger(t).user("ann").in("c")
-	err := u.run(ImportOptions{Overlap: OverlapKeep}, 0, fileWith("log.1", []byte("a\nb"), time.Time{}), fileWith("log", []byte("a\nbc\n"), time.Time{}))
-	got, _ := u.stored()
-	if err != nil || slices.Contains(got, "b") {
-		t.Errorf("got %q and %v", got, err)
-	}
-}
-
-func TestFileThatGrowsGivesNoPartOfALineIfItIsNamedFirst(t *testing.T) {
+func TestLogGoesOnWhileTheLastLineOfARotatedFileIsSetAside(t *testing.T) {
 	ann := newMockLedger(t).user("ann")
-	written := time.Unix(1e9, 0)
-	var packed bytes.Buffer
-	w := gzip.NewWriter(&packed)
-	testkit.Must(w.Write([]byte("a\nb\n")))
-	testkit.NoError(t, w.Close())
-	for _, rotated := range []ImportFile{
-		fileWith("log.1", []byte("a\nb\n"), written.Add(-time.Hour)),
-		fileWith("log.1.gz", packed.Bytes(), written.Add(time.Second)),
+	for _, c := range []struct {
+		format       Format
+		header, want string
+	}{
+		{FormatText, "", "1 7 23 8"},
+		{FormatJSONLines, "", "1 7 23 8"},
+		{FormatCSV, "n\n", `{"n":"1"} {"n":"7"} {"n":"23"} {"n":"8"}`},
 	} {
-		for _, o := range []ImportOptions{{Overlap: OverlapKeep}, {Source: "log"}} {
-			u := ann.in(rotated.Name + o.Source)
-			var err error
-			for _, text := range []string{"c\nd\ne", "c\nd\nef\n"} {
-				err = errors.Join(err, u.run(o, 0, fileWith("current", []byte(text), written), rotated))
-			}
-			got, _ := u.stored()
-			if err != nil || strings.Join(got, " ") != "c d a b ef" {
-				t.Errorf("%s: got %q and %v, want each line once", u.collection, got, err)
-			}
+		u := ann.in(string(c.format))
+		rejects := filepath.Join(t.TempDir(), "rejects")
+		o := ImportOptions{Format: c.format, Overlap: OverlapKeep, Rejects: testkit.Must(OpenRejects(rejects))}
+		o.Table.HeaderLine = strings.Count(c.header, "\n")
+		file := func(text string) ImportFile { return fileWith("log", []byte(c.header+text), time.Time{}) }
+		testkit.NoError(t, u.run(o, 0, file("1\n2"), file("7\n")))
+		testkit.NoError(t, u.run(o, 0, file("1\n23\n"), file("7\n8\n")))
+		testkit.NoError(t, o.Rejects.Close())
+		got, _ := u.stored()
+		aside := string(testkit.Must(os.ReadFile(rejects)))
+		if strings.Join(got, " ") != c.want || !strings.Contains(aside, `"text":"2"`) {
+			t.Errorf("%s: got %q, and %s set aside", c.format, got, aside)
 		}
-	}
-}
-
-func TestRotatedFileIsNotStoredAgainIfItsLastLineGoesOn(t *testing.T) {
-	u := newMockLedger(t).user("ann").in("c")
-	o := ImportOptions{Overlap: OverlapKeep}
-	file := func(text string) ImportFile { return fileWith("log", []byte(text), time.Time{}) }
-	testkit.NoError(t, u.run(o, 0, file("a\nb"), file("x\ny\n")))
-	err := u.run(o, 0, file("a\nbc\n"), file("x\ny\nz\n"))
-	if !strings.Contains(fmt.Sprint(err), "only the start of line 2") {
-		t.Errorf("got %v, want a refusal", err)
-	}
-	testkit.NoError(t, u.run(o, 0, file("x\ny\nz\n")))
-	got, _ := u.stored()
-	if strings.Join(got, " ") != "a b x y z" {
-		t.Errorf("got %q, want no line twice", got)
 	}
 }

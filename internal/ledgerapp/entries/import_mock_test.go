@@ -2,9 +2,11 @@ package entries
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/tls"
 	"encoding/json"
+	"fmt"
 	"io"
 	"log"
 	"maps"
@@ -18,6 +20,7 @@ import (
 	"testing"
 	"time"
 
+	"synod"
 	"synod/client"
 	"synod/internal/lab/fakeledger"
 	"synod/internal/lab/testkit"
@@ -34,14 +37,17 @@ type mockLedger struct {
 	now        time.Time
 	entries    []wire.Entry
 	sources    map[string]wire.Source
-	writers    map[string]string // of the sources. If it is nil, the ledger is of 0.6.0
-	beforeKill int               // the number of entries after which kill is called
+	writers    map[string]string      // of the sources. If it is nil, 0.6.0 has stored them
+	seqNos     map[string]synod.SeqNo // of the sources. If it is nil, the node is of 0.6.0
+	horizon    int                    // the number of entries that retention has removed
+	beforeKill int                    // the number of entries after which kill is called
 	kill       func()
 	listed     int // the entries of all pages so far
 }
 
 func newMockLedger(t *testing.T) *mockLedger {
 	m := &mockLedger{t: t, service: fakeledger.New(), now: time.Unix(1e9, 0), sources: map[string]wire.Source{}, writers: map[string]string{}}
+	m.seqNos = map[string]synod.SeqNo{}
 	server := httptest.NewUnstartedServer(m)
 	server.TLS = &tls.Config{MinVersion: tls.VersionTLS12, Certificates: []tls.Certificate{m.service.ID.Node}}
 	server.Config.ErrorLog = log.New(io.Discard, "", 0) // killed importers leave their handshakes
@@ -61,10 +67,15 @@ func (m *mockLedger) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		body = wire.About{LedgerType: wire.Private, Caller: wire.User{UserID: user}}
 	case "GET /app/sources":
 		source := r.URL.Query().Get("source")
-		body = wire.SourceState{Source: m.sources[source], Writer: m.writers[source]}
+		body = wire.SourceState{Source: m.sources[source], Writer: m.writers[source], SeqNo: m.seqNos[source]}
 	case "GET /app/transactions":
 		if r.URL.Query().Get("toTransactionId") == "0.0" {
 			http.Error(w, `{"error":{"code":"InvalidTransactionId","message":"It is not a transaction ID."}}`, http.StatusBadRequest)
+			return
+		}
+		from := seqnoOf(r.URL.Query().Get("fromTransactionId"))
+		if from > 0 && from <= seqNoAfter(m.horizon) {
+			http.Error(w, `{"error":{"code":"`+synod.CodeHistoryGone+`","message":"It is gone."}}`, http.StatusGone)
 			return
 		}
 		body = m.page(r.URL.Query())
@@ -82,22 +93,41 @@ func (m *mockLedger) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	_, _ = w.Write(jsonLine(body)) // the importer reports a failure
 }
 
-// page returns entries of a collection, the newest first.
+// entriesView is the view of the mock's entries. They are no transactions of its service, so a list that ends at one
+// of those has all entries.
+const entriesView = "9."
+
+// seqNoAfter returns the number of the last transaction, when the mock has a number of entries.
+func seqNoAfter(entries int) synod.SeqNo { return synod.SeqNo(entries) } //nolint:gosec // it is a count
+
+// page returns entries of a collection, the newest first. In the other order, it returns only the first entry.
 func (m *mockLedger) page(query url.Values) (page wire.Page) {
-	end, err := strconv.Atoi(query.Get("end"))
+	add := func(end int) {
+		e := m.entries[end-1]
+		e.TransactionID = fmt.Sprint(entriesView, end)
+		page.Entries = append(page.Entries, e)
+		m.listed++
+	}
+	_, fromText, _ := strings.Cut(query.Get("fromTransactionId"), ".")
+	from, _ := strconv.Atoi(fromText) // 0 without one
+	from = cmp.Or(from, m.horizon+1)
+	if query.Get("order") != "desc" {
+		add(from)
+		return page
+	}
+	end, err := strconv.Atoi(strings.TrimPrefix(query.Get("toTransactionId"), entriesView))
 	if err != nil {
 		end = len(m.entries)
 	}
-	for ; end > 0 && len(page.Entries) < wire.PageMax; end-- {
+	for ; end >= from && len(page.Entries) < wire.PageMax; end-- {
 		if m.entries[end-1].CollectionID == query.Get("collectionId") {
-			page.Entries = append(page.Entries, m.entries[end-1])
+			add(end)
 		}
 	}
-	if end > 0 {
-		query.Set("end", strconv.Itoa(end))
+	if end >= from {
+		query.Set("toTransactionId", fmt.Sprint(entriesView, end))
 		page.NextLink = path("transactions", query)
 	}
-	m.listed += len(page.Entries)
 	return page
 }
 
@@ -118,6 +148,9 @@ func (m *mockLedger) write(w http.ResponseWriter, r *http.Request, user string) 
 		m.writers[query.Get("source")] = user
 	}
 	m.entries = append(m.entries, e)
+	if m.seqNos != nil {
+		m.seqNos[query.Get("source")] = seqNoAfter(len(m.entries))
+	}
 	m.beforeKill--
 	if m.beforeKill == 0 {
 		m.kill()
@@ -171,7 +204,7 @@ func (u *mockUser) options(o ImportOptions) ImportOptions {
 	if o.Format == "" {
 		o.Format = FormatText
 	}
-	o.Lookback = LookbackDefault
+	o.Lookback = cmp.Or(o.Lookback, LookbackDefault)
 	o.Defaults.CollectionID = u.collection
 	o.Warn = func(message string) { u.warnings += message + "\n" }
 	return o

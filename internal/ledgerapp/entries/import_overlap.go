@@ -7,9 +7,7 @@ import (
 	"fmt"
 	"hash/maphash"
 	"math"
-	"net/url"
 	"slices"
-	"strconv"
 	"strings"
 
 	"synod/internal/base/hint"
@@ -33,16 +31,15 @@ const (
 	LookbackDefault = 100_000
 	// lookbackBytes is the size that each of them may have on average.
 	lookbackBytes = 1024
-	// lookbackPerLine leaves room for the entries of other writers, where the window depends on the input.
-	lookbackPerLine = 10
 	// runMax is the number of equal lines that is no banner at the start of each log.
 	runMax = 16
 	// innerRunMax is the number of equal lines within a log that is no repeated stack trace.
 	innerRunMax = 500
 
-	appendHint  = "--overlap append imports these lines as new entries. For a log that repeats its lines, always pass --overlap keep"
-	overlapHint = "--overlap skip leaves out the lines that the ledger has, and " + appendHint
-	pipeHint    = "a pipe's overlap can be skipped only at its start: import the lines from a file. " + appendHint
+	appendHint    = "--overlap append imports these lines as new entries. For a log that repeats its lines, always pass --overlap keep"
+	correctedHint = "if you have corrected a file, import only the corrected lines. "
+	overlapHint   = correctedHint + "If the files are downloads that overlap, --overlap skip leaves out the overlap. " + appendHint
+	pipeHint      = "a pipe's overlap can be skipped only at its start: import the lines from a file. " + appendHint
 )
 
 // seed differs in each process, so that nobody can prepare two texts with one hash.
@@ -60,97 +57,36 @@ type window []seen
 
 type seen struct {
 	hash  fingerprint
-	place int // 0 for the newest entry, and less for older ones
+	place int    // 0 for the newest entry, and less for older ones
+	other string // its writer, unless that is the caller
 }
 
 func compareSeen(a, b seen) int {
 	return cmp.Or(cmp.Compare(a.hash, b.hash), cmp.Compare(a.place, b.place))
 }
 
-// newest lists a collection, or all, as it was when the source was read. Later entries could be
-// those that a second importer has added to the same source.
-func (im *importer) newest(ctx context.Context, collection string, do func([]wire.Entry) (more bool, _ error)) error {
-	query := url.Values{"order": {"desc"}, "maxpagesize": {strconv.Itoa(wire.PageMax)}, "toTransactionId": {im.readAt.String()}}
-	if collection == "" {
-		query.Set("allCollections", "true")
-	} else {
-		query.Set("collectionId", collection)
-	}
-	err := im.Pages(ctx, query, do)
-	if isGone(err) { // the horizon has passed the next page
-		return nil
-	}
-	return err
-}
-
-// eachLine passes the entries of a page to do, and in place of a pack, its lines from the last one and then the pack
-// itself, which an export can have. place counts the lines down.
-func eachLine(page []wire.Entry, place *int, do func(e wire.Entry, place int) (more bool)) bool {
-	for _, e := range page {
-		lines, _ := wire.PackLines(e.Contents)
-		whole := *place
-		for _, text := range slices.Backward(lines) {
-			line := e
-			line.Contents = text
-			if !do(line, *place) {
-				return false
-			}
-			*place--
-		}
-		if !do(e, whole) {
-			return false
-		}
-		*place = min(*place, whole-1)
-	}
-	return true
-}
-
-// newestLines passes up to most lines to do, the newest first, until do returns false.
-func (im *importer) newestLines(ctx context.Context, collection string, most int, do func(e wire.Entry, place int) (more bool)) error {
-	place := 0
-	size := int64(0)
-	counted := 1 // the lowest place whose size is counted
-	return im.newest(ctx, collection, func(page []wire.Entry) (bool, error) {
-		more := eachLine(page, &place, func(e wire.Entry, place int) bool {
-			if place < counted {
-				if size/lookbackBytes > int64(most) || -place >= most {
-					return false
-				}
-				counted = place
-				size += int64(len(e.Contents))
-			}
-			return do(e, place)
-		})
-		return more && -place < most, nil
-	})
-}
-
-// window reads up to most lines. It ends at own, the last line that the input has in the ledger,
+// window reads the lines of the lookback. It ends at own, the last line that the input has in the ledger,
 // if there is one. So a growing log costs little, and its own equal lines are no overlap.
-func (im *importer) window(ctx context.Context, collection string, most int, own sourceEntry) (window, error) {
+func (im *importer) window(ctx context.Context, in *input, collection string, own sourceEntry) (window, error) {
 	var w window
 	end := fingerprintOf(own.Entry)
-	err := im.newestLines(ctx, collection, most, func(e wire.Entry, place int) bool {
-		next := seen{fingerprintOf(e), place}
-		if next.hash != end {
-			w = append(w, next)
+	err := im.eachStored(ctx, in, collection, func(s storedLine) bool {
+		more := s.exact != end && s.within(in.Lookback)
+		if more {
+			w = append(w, seen{s.exact, s.place, s.other})
 		}
-		return next.hash != end
+		return more
 	})
 	slices.SortFunc(w, compareSeen)
 	return w, err
 }
 
 // windowFrom returns up to most entries from the newest one that equals start on, however old it is.
-func (im *importer) windowFrom(ctx context.Context, collection string, most int, start fingerprint) (window, error) {
+func (im *importer) windowFrom(ctx context.Context, in *input, collection string, most int, start fingerprint) (window, error) {
 	var w window
-	place := 0
-	err := im.newest(ctx, collection, func(page []wire.Entry) (bool, error) {
-		return eachLine(page, &place, func(e wire.Entry, place int) bool {
-			next := seen{fingerprintOf(e), place}
-			w = append(w[max(0, len(w)+1-most):], next)
-			return next.hash != start
-		}), nil
+	err := im.eachStored(ctx, in, collection, func(s storedLine) bool {
+		w = append(w[max(0, len(w)+1-most):], seen{s.exact, s.place, s.other})
+		return s.exact != start
 	})
 	slices.SortFunc(w, compareSeen)
 	return w, err
@@ -162,13 +98,15 @@ type matching struct {
 	used   map[int]int // by the index of the first of equal entries
 	found  uint64
 	rare   int // of those found, the ones that the window has only once
+
+	firstLine int // of those found
 }
 
 // claim reports whether the window has an entry that equals s, and that no other has claimed.
 func (m *matching) claim(s sourceEntry) bool {
 	hash := fingerprintOf(s.Entry)
 	has := func(i int) bool { return i < len(m.window) && m.window[i].hash == hash }
-	first, _ := slices.BinarySearchFunc(m.window, seen{hash, math.MinInt}, compareSeen)
+	first, _ := slices.BinarySearchFunc(m.window, seen{hash: hash, place: math.MinInt}, compareSeen)
 	if !has(first+m.used[first]) || !has(first) {
 		return false
 	}
@@ -177,6 +115,7 @@ func (m *matching) claim(s sourceEntry) bool {
 	}
 	m.used[first]++
 	m.found++
+	m.firstLine = cmp.Or(m.firstLine, s.line)
 	if !has(first + 1) {
 		m.rare++
 	}
@@ -191,13 +130,13 @@ type run struct {
 	first      sourceEntry
 	lastLine   int
 	lastRecord int
-	place      int // of the last one
-	end        fingerprint
+	place      int    // of the last one
+	other      string // another user who has written a rare one
 }
 
 // extend adds an entry to the run, if the window has it after the others.
 func (r *run) extend(w window, s sourceEntry) bool {
-	want := seen{fingerprintOf(s.Entry), r.place + 1}
+	want := seen{hash: fingerprintOf(s.Entry), place: r.place + 1}
 	if r.length == 0 {
 		want.place = math.MinInt
 		r.first = s
@@ -209,10 +148,10 @@ func (r *run) extend(w window, s sourceEntry) bool {
 	}
 	if !has(i-1) && !has(i+1) {
 		r.rare++
+		r.other = cmp.Or(r.other, w[i].other)
 	}
 	r.length++
 	r.place = w[i].place
-	r.end = w[i].hash
 	r.lastLine = s.line
 	r.lastRecord = s.record
 	return true
@@ -225,12 +164,8 @@ func (r run) String() string {
 	return fmt.Sprintf("lines %d to %d", r.first.line, r.lastLine)
 }
 
-func (r run) refuse(advice string) error { return hint.Add(overlapError{r}, advice) }
-
-type overlapError struct{ run run }
-
-func (e overlapError) Error() string {
-	return fmt.Sprintf("the ledger already has %s: it overlaps an earlier import", e.run)
+func overlapError(lines, advice string) error {
+	return hint.Add(fmt.Errorf("the ledger already has %s: it overlaps an earlier import", lines), advice)
 }
 
 // comparison finds the runs in the new entries of an input.
@@ -290,16 +225,9 @@ func (c *comparison) isShuffled(fresh uint64) bool {
 	return c.later > c.inner.rare && uint64(c.later)*oneIn >= fresh //nolint:gosec // it is a count
 }
 
-// refuseLater is for a user who has chosen OverlapRefuse: two rare entries are then an overlap, in any order.
-func (c *comparison) refuseLater(banner bool, advice string) error {
-	rare := c.all.rare
-	if banner {
-		rare = c.later
-	}
-	if c.later == 0 || rare < 2 {
-		return nil
-	}
-	return hint.Add(fmt.Errorf("the ledger already has %s: it overlaps an earlier import", c.describeLater()), advice)
+// refusal names the entries that the window has.
+func (c *comparison) refusal(advice string) error {
+	return overlapError(fmt.Sprintf("%s from line %d on", words.Counted(c.all.found, "line"), c.all.firstLine), advice)
 }
 
 // overlapRule judges a comparison.
@@ -307,11 +235,6 @@ type overlapRule struct {
 	mode Overlap
 	// banner says that an earlier file begins like this one, so that a short head is no overlap.
 	banner bool
-	// sure says that a few equal lines are an overlap only if the ledger ends with them. Files can share
-	// lines such as "started" and "stopped".
-	sure bool
-	// previous is the last entry of the file that the command names before this one. A head that ends with it is an overlap too.
-	previous fingerprint
 	// skippedBefore says that an earlier run has skipped a head, and has imported lines after it.
 	skippedBefore bool
 }
@@ -321,7 +244,8 @@ var (
 	errSkippedLongAgo = hint.Add(errors.New("it was imported with --overlap skip before, but its first lines are not among the newest entries"), "pass a greater --lookback")
 )
 
-// skipsHead reports whether the head is left out. The error is for a head that must be neither written nor left out.
+// skipsHead reports whether the head is left out. With OverlapRefuse, it must be empty.
+// The error is for a head that must be neither written nor left out.
 func (o overlapRule) skipsHead(head run) (bool, error) {
 	switch {
 	case o.mode == OverlapKeep:
@@ -334,14 +258,8 @@ func (o overlapRule) skipsHead(head run) (bool, error) {
 		return true, nil
 	case o.banner && head.rare < runMax:
 		return false, nil
-	case o.sure && head.rare < runMax && head.place != 0 && head.end != o.previous:
-		return false, nil
-	case o.mode == OverlapSkip:
-		return head.rare > 0, nil
-	case head.rare > 1:
-		return false, head.refuse(overlapHint)
 	}
-	return false, nil
+	return head.rare > 0, nil
 }
 
 const repetition = "%s: the ledger has the same already, from this log or another; taken for new, and imported"
@@ -362,40 +280,4 @@ func (in *input) warnOfLater(c *comparison, single bool) {
 	case c.later > 1 || (c.later == 1 && single):
 		in.warn(repetition, c.describeLater())
 	}
-}
-
-// lastLines returns the newest wire.PageMax lines of a page that has the newest entry first, in the order of the ledger.
-func lastLines(page []wire.Entry) (lines []wire.Entry) {
-	for row := range Rows(page, true, true) {
-		lines = append(lines, row.Entry)
-		if len(lines) == wire.PageMax {
-			break
-		}
-	}
-	slices.Reverse(lines)
-	return lines
-}
-
-// checkTail refuses a new source whose last entries are among the ledger's newest, even if a log
-// repeats them. A file with another first line would otherwise be imported again.
-func (im *importer) checkTail(ctx context.Context, tail []fingerprint) error {
-	found := ""
-	err := im.newest(ctx, "", func(page []wire.Entry) (bool, error) {
-		page = lastLines(page)
-		prints := make([]fingerprint, len(page))
-		for i, e := range page {
-			prints[i] = fingerprintOf(e)
-		}
-		for i := 0; len(tail) > 0 && i+len(tail) <= len(page); i++ {
-			if slices.Equal(prints[i:i+len(tail)], tail) {
-				found = page[i].TransactionID
-			}
-		}
-		return false, nil
-	})
-	if found == "" {
-		return err
-	}
-	return hint.Add(fmt.Errorf("the ledger already has its last %s, from %s on: its start was changed after an import, or it is a copy of these entries",
-		words.Counted(len(tail), "entry"), found), changedHint)
 }

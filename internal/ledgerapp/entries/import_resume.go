@@ -2,7 +2,6 @@ package entries
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 
@@ -13,7 +12,7 @@ import (
 )
 
 const changedHint = "entries cannot be changed: restore the file, or put only the new lines into another. " +
-	"To import all its lines as new entries, pass --source with a new name"
+	"To import all its lines as new entries, pass --overlap append and a new --source"
 
 // sourceName names a source after the entries up to s, which stay if their file grows, is renamed or
 // is saved again. Ledgers store these names, so the rule must never change.
@@ -32,6 +31,7 @@ type resumption struct {
 	before   []*resumption // of the files that the command names earlier, without empty ones
 	leaveOut *matching     // if not nil, the entries that it claims are known too
 	numbered bool          // the source is a file of a rotatedLog
+	suspect  knownFile     // from this source on, that log may have the file in another reading
 }
 
 // sourceNames returns the names that a file's text can give its source, in the order in which they are used.
@@ -47,15 +47,23 @@ func (f *importFile) sourceNames() (names []string) {
 
 func (r *resumption) done() bool { return r.known == r.file.end.Sequence }
 
-func (r *resumption) find(ctx context.Context) error {
+func (r *resumption) find(ctx context.Context) (err error) {
+	if r.file.Overlap != OverlapKeep { // placeFiles has found the source of a log's file
+		err = r.findSource(ctx)
+	}
+	if err == nil && r.known > 0 {
+		err = r.checkWriter(ctx, &r.file.input, r.source, r.last)
+	}
+	if err != nil {
+		return err
+	}
 	if r.file.Overlap == OverlapKeep {
 		return r.warnOfEqualLines(ctx)
 	}
-	err := r.findSource(ctx)
-	if err == nil && r.known > 0 {
+	if r.known > 0 {
 		r.warnOfDoubt()
 	}
-	if err == nil && r.known == 0 && !r.banner {
+	if r.known == 0 && !r.banner {
 		err = r.checkCutLine(ctx, r.file.opening, min(wire.PageMax, r.file.Lookback))
 	}
 	if err != nil || r.done() || r.file.Overlap == OverlapAppend {
@@ -65,14 +73,7 @@ func (r *resumption) find(ctx context.Context) error {
 	if err != nil || r.done() {
 		return err
 	}
-	err = r.compare(ctx)
-	overlap, overlaps := errors.AsType[overlapError](err)
-	if overlaps && r.file.strict() && r.file.Source != "" {
-		// A new --source has always been the way to import lines again.
-		r.file.warn("the ledger already has %s. They are imported again, because of --source; --overlap refuse would prevent that", overlap.run)
-		return nil
-	}
-	return err
+	return r.compare(ctx)
 }
 
 // findSource chooses the first source that is empty, or has the start of the file. Files that begin
@@ -167,7 +168,7 @@ func (r *resumption) passJoinedFiles(ctx context.Context) error {
 			return err
 		}
 		if f.Overlap != OverlapSkip {
-			return run{first: first, lastLine: last.line}.refuse(overlapHint)
+			return overlapError(run{first: first, lastLine: last.line}.String(), overlapHint)
 		}
 		r.importer = next
 		r.known += next.committed.Sequence
@@ -176,30 +177,35 @@ func (r *resumption) passJoinedFiles(ctx context.Context) error {
 	return nil
 }
 
-// compare looks for the new entries among the ledger's newest.
+// compare looks for the new entries among the ledger's newest. Nothing tells a corrected copy of a file from another
+// file with equal lines, so a single equal line needs the user's choice.
 func (r *resumption) compare(ctx context.Context) error {
 	f := r.file
 	banner := r.banner && r.known == 0
-	if r.known == 0 && f.strict() && f.Source == "" {
-		if err := r.checkTail(ctx, f.tail); err != nil {
-			return err
-		}
-	}
-	rest, c, err := r.beginComparison(ctx, f.collection, r.lookback(), r.last)
+	rest, c, err := r.beginComparison(ctx, &f.input, f.collection, r.last)
 	if err != nil {
 		return err
-	}
-	rule := overlapRule{mode: f.Overlap, banner: banner, sure: r.sure(), skippedBefore: rest.head.committed.Sequence > 0}
-	if len(r.before) > 0 {
-		rule.previous = fingerprintOf(r.before[len(r.before)-1].file.last.Entry)
 	}
 	err = r.addNew(ctx, c)
 	if err == nil && banner && c.head.length == 0 {
 		err = r.compareWithEarlierFile(ctx, c)
 	}
-	if err != nil {
+	switch {
+	case err != nil:
 		return err
+	case f.Overlap == OverlapSkip:
+		return r.skipOverlap(ctx, c, rest, banner)
+	case rest.isBegun():
+		return errSkippedBefore
+	case c.all.found > 0:
+		return c.refusal(overlapHint)
 	}
+	return nil
+}
+
+// skipOverlap applies OverlapSkip. banner says that an earlier file begins like this one.
+func (r *resumption) skipOverlap(ctx context.Context, c *comparison, rest remainder, banner bool) error {
+	f := r.file
 	if banner && !c.afterHead {
 		f.warn("it is taken for an older copy of a file that was imported. If it is another file, pass --overlap keep")
 		r.known, r.last = f.end.Sequence, f.last
@@ -212,25 +218,16 @@ func (r *resumption) compare(ctx context.Context) error {
 	if overlaps || rest.anywhere.committed.Sequence > 0 {
 		return r.skipAnywhere(c, rest)
 	}
+	rule := overlapRule{mode: OverlapSkip, banner: banner, skippedBefore: rest.head.committed.Sequence > 0}
 	skips, err := rule.skipsHead(c.head)
-	if err == nil {
-		err = r.checkInner(ctx, c.inner)
-	}
-	if err == nil && f.Overlap == OverlapRefuse {
-		err = c.refuseLater(banner, overlapHint)
-	}
-	// The lines of a log can repeat by chance. A complete table with two stored rows may be a corrected copy.
-	isTable := f.Format == FormatCSV && !f.grows()
-	if err == nil && isTable && f.Overlap == "" && c.all.rare > 1 {
-		err = hint.Add(fmt.Errorf("the ledger already has %s of it, from another file", words.Counted(c.all.rare, "row")),
-			"if you have corrected a file, import only the corrected rows. To leave equal rows out, pass --overlap skip, and to store them again, --overlap append")
-	}
-	if err == nil {
-		f.warnOfLater(c, f.Overlap != "")
-	}
-	switch {
-	case err != nil:
+	if err != nil {
 		return err
+	}
+	if banner && (c.later > 0 || (!skips && c.head.rare > 1)) { // it has more of the earlier file than the first line
+		return c.refusal(correctedHint + appendHint)
+	}
+	f.warnOfLater(c, true)
+	switch {
 	case skips:
 		r.importer = rest.head
 		r.known += c.head.length
@@ -243,24 +240,21 @@ func (r *resumption) compare(ctx context.Context) error {
 	return nil
 }
 
-// sure reports whether a few equal lines are no overlap: see overlapRule.sure. That also holds for the later files
-// of a command, which are likely to be those of a rotated log, unless the user has chosen a rule.
-func (r *resumption) sure() bool {
-	return r.file.strict() || (r.file.Overlap == "" && len(r.before) > 0)
-}
-
 // skipsLater reports whether OverlapSkip applies to entries after the head. Equal text alone does not show
 // an overlap there, since a new event can equal an old one.
 func (r *resumption) skipsLater(ctx context.Context, c *comparison) (bool, error) {
-	if r.file.Overlap != OverlapSkip || c.later < 2 {
+	if c.later < 2 {
 		return false, nil
 	}
-	err := r.checkInner(ctx, c.inner)
-	if errors.As(err, new(overlapError)) || c.isShuffled(r.file.end.Sequence-r.known) {
+	overlaps, err := r.isOverlap(ctx, c.inner)
+	if err != nil {
+		return false, err
+	}
+	if overlaps || c.isShuffled(r.file.end.Sequence-r.known) {
 		return true, nil
 	}
-	if err != nil || c.last.rare < 2 {
-		return false, err
+	if c.last.rare < 2 {
+		return false, nil
 	}
 	// A download with its newest row first ends with the start of the one before it.
 	earlier, err := r.sourceFrom(ctx, c.last.first)
@@ -280,10 +274,7 @@ func (r *resumption) sourceFrom(ctx context.Context, first sourceEntry) (*import
 // skipAnywhere leaves out each entry for which the window has an equal one. A later run finds there also those
 // that this one writes, so it resumes after them.
 func (r *resumption) skipAnywhere(c *comparison, rest remainder) error {
-	switch {
-	case r.file.Overlap != OverlapSkip:
-		return errSkippedBefore
-	case c.all.found < rest.head.committed.Sequence+rest.anywhere.committed.Sequence:
+	if c.all.found < rest.head.committed.Sequence+rest.anywhere.committed.Sequence {
 		return errSkippedLongAgo
 	}
 	r.importer = rest.anywhere
@@ -293,17 +284,6 @@ func (r *resumption) skipAnywhere(c *comparison, rest remainder) error {
 		r.file.warn("%s skipped for equal text, not only at its start. If a log repeats its lines, pass --overlap keep", words.Counted(c.all.found, "line"))
 	}
 	return nil
-}
-
-// lookback returns the size of the window. A script may import many small files, so their search
-// must not cost much more than their entries. It still finds a sliding window.
-func (r *resumption) lookback() int {
-	f := r.file
-	if !f.strict() || f.LookbackChosen {
-		return f.Lookback
-	}
-	fresh := int(min(f.end.Sequence-r.known, LookbackDefault))
-	return min(f.Lookback, max(wire.PageMax, lookbackPerLine*fresh))
 }
 
 // addNew passes the entries that are not known to a comparison.
@@ -321,7 +301,7 @@ func (r *resumption) addNew(ctx context.Context, c *comparison) error {
 // compareWithEarlierFile repeats a comparison whose window did not reach the last file with the same
 // first entry. This file could be an unfinished copy of that one.
 func (r *resumption) compareWithEarlierFile(ctx context.Context, c *comparison) error {
-	w, err := r.windowFrom(ctx, r.file.collection, max(r.file.Lookback, 2*runMax), fingerprintOf(r.file.opening.Entry))
+	w, err := r.windowFrom(ctx, &r.file.input, r.file.collection, max(r.file.Lookback, 2*runMax), fingerprintOf(r.file.opening.Entry))
 	if err != nil {
 		return err
 	}
@@ -329,24 +309,18 @@ func (r *resumption) compareWithEarlierFile(ctx context.Context, c *comparison) 
 	return r.addNew(ctx, c)
 }
 
-// checkInner refuses a run after the head that is long, is most of the new entries, or is a whole source.
-func (r *resumption) checkInner(ctx context.Context, inner run) error {
+// isOverlap reports whether a run after the head is long, is most of the new entries, or is a whole source.
+func (r *resumption) isOverlap(ctx context.Context, inner run) (bool, error) {
 	if inner.rare < 2 {
-		return nil
+		return false, nil
 	}
 	other, err := r.sourceFrom(ctx, inner.first)
 	if err != nil {
-		return err
+		return false, err
 	}
 	whole := other.committed.Sequence > 1 && other.committed.Sequence <= inner.length
 	most := 2*inner.length > r.file.end.Sequence-r.known
-	if r.sure() && inner.rare < runMax {
-		most = false
-	}
-	if whole || most || inner.rare >= innerRunMax {
-		return inner.refuse(overlapHint)
-	}
-	return nil
+	return whole || most || inner.rare >= innerRunMax, nil
 }
 
 // remainder is the sources for the entries that are left after a skip. Their names do not depend on what is
@@ -354,6 +328,11 @@ func (r *resumption) checkInner(ctx context.Context, inner run) error {
 type remainder struct {
 	head     *importer // after the skip of a head
 	anywhere *importer // see skipAnywhere
+}
+
+// isBegun reports whether a run has written entries after a skip.
+func (r remainder) isBegun() bool {
+	return r.head.committed.Sequence > 0 || r.anywhere.committed.Sequence > 0
 }
 
 func (im *importer) openRemainder(ctx context.Context) (remainder, error) {
@@ -367,7 +346,7 @@ func (im *importer) openRemainder(ctx context.Context) (remainder, error) {
 }
 
 // beginComparison reads the window.
-func (im *importer) beginComparison(ctx context.Context, collection string, lookback int, own sourceEntry) (remainder, *comparison, error) {
+func (im *importer) beginComparison(ctx context.Context, in *input, collection string, own sourceEntry) (remainder, *comparison, error) {
 	rest, err := im.openRemainder(ctx)
 	if err != nil {
 		return rest, nil, err
@@ -378,6 +357,6 @@ func (im *importer) beginComparison(ctx context.Context, collection string, look
 			from = source // the window must have all its entries
 		}
 	}
-	w, err := from.window(ctx, collection, lookback, own)
+	w, err := from.window(ctx, in, collection, own)
 	return rest, &comparison{window: w}, err
 }

@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"synod/internal/base/hint"
 	"synod/internal/lab/testkit"
 	"synod/internal/lab/testkit/tier"
 	"synod/internal/ledgerapp/entries/logfile"
@@ -135,19 +136,22 @@ func TestTableOfAnEarlierReleaseIsContinuedOrRefused(t *testing.T) {
 		text, stored, added string
 		table               logfile.Table
 	}{
-		"plain":                 {text: "a,b\n1,x\n2,y\n", stored: `{"a":"1","b":"x"}`, added: `{"a":"2","b":"y"}`},
-		"spaces in 0.6.0":       {text: "a, b\n1, x\n2, y\n", stored: `{"a":"1","b":"x"}`, added: `{"a":"2","b":"y"}`},
-		"title named in 0.6.0":  {text: "Report\na,b\n1,x\n,\n2,y\n", stored: `{"a":"1","b":"x"}`, added: `{"a":"2","b":"y"}`},
-		"other rows":            {text: "a, b\n2, y\n", stored: `{"a":"1"," b":" x"}|{"a":""," b":""}`, added: `{"a":"2","b":"y"}`},
-		"bars in 0.6.0":         {text: "a|b\n1|x\n2|y\n", stored: `{"a\u007cb":"1\u007cx"}`, added: refused},
-		"no header in 0.6.0":    {text: "1,x\n2,y\n3,z\n", stored: `{"1":"2","x":"y"}`, added: refused, table: logfile.Table{Columns: []string{"a", "b"}}},
-		"title in 0.6.0":        {text: "May,June\na,b\n1,x\n2,y\n", stored: `{"May":"a","June":"b"}|{"May":"1","June":"x"}`, added: refused, table: logfile.Table{HeaderLine: 2}},
-		"separator in 0.6.0":    {text: "a;b,c\n1;2,5\n3;4,5\n", stored: `{"a;b":"1;2","c":"5"}`, added: refused, table: logfile.Table{Separator: ";"}},
-		"spaces in 0.5.0":       {text: "a, b\n1, x\n2, y\n", stored: `{"a":"1"," b":" x"}`, added: refused},
-		"empty row in 0.5.0":    {text: "a,b\n1,x\n,\n2,y\n3,z\n", stored: `{"a":"1","b":"x"}|{"a":"","b":""}|{"a":"2","b":"y"}`, added: refused},
-		"CR LF in 0.4.0":        {text: "a,b\n1,x\n2,\"y\r\nz\"\n3,z\n", stored: `{"a":"1","b":"x"}|{"a":"2","b":"y\nz"}`, added: refused},
-		"repaired row in 0.4.0": {text: "a,b\n1,x\n2,\"y\"z\n3,z\n", stored: `{"a":"1","b":"x"}|{"a":"2","b":"yz"}`, added: refused},
-		"set aside":             {text: "a,b\n1,x\n2,\xf6\n3,z\n4,w\n", stored: `{"a":"1","b":"x"}|{"a":"3","b":"z"}`, added: refused},
+		"plain":                  {text: "a,b\n1,x\n2,y\n", stored: `{"a":"1","b":"x"}`, added: `{"a":"2","b":"y"}`},
+		"spaces in 0.6.0":        {text: "a, b\n1, x\n2, y\n", stored: `{"a":"1","b":"x"}`, added: `{"a":"2","b":"y"}`},
+		"title named in 0.6.0":   {text: "Report\na,b\n1,x\n,\n2,y\n", stored: `{"a":"1","b":"x"}`, added: `{"a":"2","b":"y"}`},
+		"other rows":             {text: "a, b\n2, y\n", stored: `{"a":"1"," b":" x"} & {"a":""," b":""}`, added: `{"a":"2","b":"y"}`},
+		"bars in 0.6.0":          {text: "a|b\n1|x\n2|y\n", stored: `{"a|b":"1|x"}`, added: refused},
+		"no header in 0.6.0":     {text: "1,x\n2,y\n3,z\n", stored: `{"1":"2","x":"y"}`, added: refused, table: logfile.Table{Columns: []string{"a", "b"}}},
+		"title in 0.6.0":         {text: "May,June\na,b\n1,x\n2,y\n", stored: `{"May":"a","June":"b"} & {"May":"1","June":"x"}`, added: refused, table: logfile.Table{HeaderLine: 2}},
+		"separator in 0.6.0":     {text: "a;b,c\n1;2,5\n3;4,5\n", stored: `{"a;b":"1;2","c":"5"}`, added: refused, table: logfile.Table{Separator: ";"}},
+		"spaces in 0.5.0":        {text: "a, b\n1, x\n2, y\n", stored: `{"a":"1"," b":" x"}`, added: refused},
+		"empty first row":        {text: "a,b\n,\n1,x\n", stored: `{"a":"","b":""} & {"a":"1","b":"x"}`, added: refused},
+		"CR LF in the first row": {text: "a,b\n1,\"x\r\ny\"\n2,z\n", stored: `{"a":"1","b":"x\ny"}`, added: refused},
+		"first row set aside":    {text: "a,b\n1,\xf6\n2,y\n3,z\n", stored: `{"a":"2","b":"y"}`, added: refused},
+		"empty row in 0.5.0":     {text: "a,b\n1,x\n,\n2,y\n3,z\n", stored: `{"a":"1","b":"x"} & {"a":"","b":""} & {"a":"2","b":"y"}`, added: refused},
+		"CR LF in 0.4.0":         {text: "a,b\n1,x\n2,\"y\r\nz\"\n3,z\n", stored: `{"a":"1","b":"x"} & {"a":"2","b":"y\nz"}`, added: refused},
+		"repaired row in 0.4.0":  {text: "a,b\n1,x\n2,\"y\"z\n3,z\n", stored: `{"a":"1","b":"x"} & {"a":"2","b":"yz"}`, added: refused},
+		"set aside":              {text: "a,b\n1,x\n2,\xf6\n3,z\n4,w\n", stored: `{"a":"1","b":"x"} & {"a":"3","b":"z"}`, added: refused},
 	} {
 		for _, way := range []string{"file", "keep", "source", "pipe"} {
 			u := ann.in(name + " " + way)
@@ -155,8 +159,11 @@ func TestTableOfAnEarlierReleaseIsContinuedOrRefused(t *testing.T) {
 			if way == "source" {
 				o.Source = u.collection
 			}
-			want := strings.Split(c.stored, "|")
+			want := strings.Split(c.stored, " & ")
 			testkit.NoError(t, u.importText(o, string(textOf(want))))
+			testkit.NoError(t, ann.in(u.collection).importText(ImportOptions{Source: "later"}, "x\ny\nz\n"))
+			want = append(want, "x", "y", "z")
+			o.Lookback = 2 // so the earlier import is older than the usual search
 			o.Format, o.Table, o.Encoding = FormatCSV, c.table, "windows-1252"
 			o.Rejects = testkit.Must(OpenRejects(filepath.Join(t.TempDir(), "rejects")))
 			var err error
@@ -224,48 +231,95 @@ func TestTableIsNotStoredAgainWithOtherOptions(t *testing.T) {
 	}
 }
 
-func TestCorrectedTableIsNotStoredAgain(t *testing.T) {
+func TestCorrectedFileIsNotStoredAgain(t *testing.T) {
 	ann := newMockLedger(t).user("ann")
-	const text = "who,paid\nann,5\nbob,7\ncy,8\ndi,9\n"
-	for _, wrong := range []string{"5", "7", "8", "9"} {
-		u := ann.in(wrong)
-		testkit.NoError(t, u.importText(ImportOptions{Format: FormatCSV}, text))
-		want, _ := u.stored()
-		corrected := strings.Replace(text, wrong, "1", 1)
-		err := u.importText(ImportOptions{Format: FormatCSV}, corrected)
-		got, _ := u.stored()
-		if err == nil || !slices.Equal(got, want) {
-			t.Errorf("with %s corrected: got %q and %v, want a refusal", wrong, got, err)
+	for format, layout := range map[Format]struct{ start, row string }{
+		FormatCSV:       {"who,paid\n", "ann,%s\n"},
+		FormatText:      {"", "ann paid %s\n"},
+		FormatJSONLines: {"", `{"paid":%s}` + "\n"},
+		FormatRaw:       {"", `{"paid":%s}` + "\n"},
+		FormatEntries:   {"", `{"contents":"%s"}` + "\n"},
+		FormatJSONArray: {"", "[%s]\n"},
+	} {
+		fileOf := func(amounts []string) string {
+			text := layout.start
+			for _, amount := range amounts {
+				text += fmt.Sprintf(layout.row, amount)
+			}
+			return text
 		}
-		testkit.NoError(t, u.importText(ImportOptions{Format: FormatCSV, Overlap: OverlapAppend}, corrected))
+		for _, rows := range []string{"5 7", "5 5 7 7", "5 7 8 9"} {
+			amounts := strings.Fields(rows)
+			for wrong := range amounts {
+				corrected := slices.Clone(amounts)
+				corrected[wrong] = "1"
+				for _, source := range []string{"", "another name"} {
+					u := ann.in(fmt.Sprint(format, corrected, wrong, source))
+					testkit.NoError(t, u.importText(ImportOptions{Format: format}, fileOf(amounts)))
+					want, _ := u.stored()
+					o := ImportOptions{Format: format}
+					if source != "" {
+						o.Source = u.collection
+					}
+					err := u.importText(o, fileOf(corrected))
+					got, _ := u.stored()
+					if !strings.Contains(hint.Of(err), "--overlap append") || !slices.Equal(got, want) {
+						t.Errorf("%s: got %q and %v, want a refusal", u.collection, got, err)
+					}
+				}
+			}
+		}
 	}
 }
 
-func TestNextTableOfALogIsSearchedOnlyBackToTheLastOne(t *testing.T) {
-	const old = 5 * wire.PageMax
-	for _, o := range []ImportOptions{{Overlap: OverlapKeep}, {Source: "log"}} {
-		m := newMockLedger(t)
-		m.entries = slices.Repeat([]wire.Entry{{CollectionID: "c", Contents: "x"}}, old)
-		u := m.user("ann").in("c")
-		o = u.options(o)
-		o.Format, o.Lookback = FormatCSV, 1
-		run := func(rows ...string) error {
-			var files []ImportFile
-			for _, row := range rows {
-				files = append(files, fileWith(row, []byte("who,paid\n"+row+"\n"), time.Time{}))
-			}
-			return u.ledger.Import(t.Context(), files, o, func(Imported) error { return nil })
-		}
-		testkit.NoError(t, run("ann,5"))
-		listed := m.listedBy(func() { testkit.NoError(t, run("ann,5", "bob,7")) })
-		if listed >= old {
-			t.Errorf("source %q: a rotation has read %d entries, want fewer than the collection's %d", o.Source, listed, old)
-		}
+// addOld gives the collection entries that no import has a source for.
+func (u *mockUser) addOld(count int) {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	u.entries = append(u.entries, slices.Repeat([]wire.Entry{{CollectionID: u.collection, Contents: "x", Writer: "another"}}, count)...)
+}
 
-		testkit.NoError(t, u.importText(ImportOptions{Format: FormatJSONLines}, `{"a":"cy","b":"9"}`+"\n1\n2\n3\n"))
-		err := run("ann,5", "bob,7", "cy,9")
-		if !strings.Contains(fmt.Sprint(err), "may have imported it already") {
-			t.Errorf("source %q: got %v, want a refusal of the row that has other names", o.Source, err)
+// importRows imports a table for each row in one command, with a lookback of one page.
+func (u *mockUser) importRows(o ImportOptions, header string, rows ...string) error {
+	var files []ImportFile
+	for _, row := range rows {
+		files = append(files, fileWith(row, []byte(header+"\n"+row+"\n"), time.Time{}))
+	}
+	o = u.options(o)
+	o.Format, o.Lookback = FormatCSV, wire.PageMax
+	return u.ledger.Import(u.t.Context(), files, o, func(Imported) error { return nil })
+}
+
+func TestNewTableDoesNotReadItsWholeCollection(t *testing.T) {
+	const old = 5 * wire.PageMax
+	for _, header := range []string{"who,paid", "who, paid", "Payments,\n,\nwho,paid", "wh\xf6,paid"} {
+		for _, o := range []ImportOptions{{}, {Source: "log"}, {Overlap: OverlapKeep}} {
+			u := newMockLedger(t).user("ann").in("c")
+			u.addOld(old)
+			o.Encoding = "windows-1252"
+			for _, rows := range [][]string{{"ann,5"}, {"bob,7"}, {"bob,7", "cy,9"}} {
+				listed := u.listedBy(func() { testkit.NoError(t, u.importRows(o, header, rows...)) })
+				if listed >= old {
+					t.Errorf("%q, %+v: %q has read %d entries, want fewer than the collection's %d", header, o, rows, listed, old)
+				}
+			}
 		}
+	}
+}
+
+func TestFilesOfOneCommandShareTheirSearch(t *testing.T) {
+	u := newMockLedger(t).user("ann").in("c")
+	u.addOld(5 * wire.PageMax)
+	var rows []string
+	for i := range 20 {
+		rows = append(rows, fmt.Sprint("ann,", i))
+	}
+	listed := u.listedBy(func() { testkit.NoError(t, u.importRows(ImportOptions{Overlap: OverlapKeep}, "who,paid", rows...)) })
+	if listed > 3*wire.PageMax {
+		t.Errorf("%d files have read %d entries, want about one lookback of %d", len(rows), listed, wire.PageMax)
+	}
+	err := u.importRows(ImportOptions{}, "who,paid", "bob,1\nbob,2", "bob,3", "bob,4\nbob,2")
+	if !strings.Contains(fmt.Sprint(err), "already has 1 line from line 3 on") {
+		t.Errorf("got %v, want a refusal of the row that the first file has", err)
 	}
 }

@@ -26,13 +26,23 @@ func (u *mockUser) addOwn() {
 	}
 }
 
+var releases = []string{"this release", "sources of 0.6.0", "a node of 0.6.0"}
+
+func newMockLedgerOf(t *testing.T, release string) *mockLedger {
+	m := newMockLedger(t)
+	if release != "this release" {
+		m.writers = nil
+	}
+	if release == "a node of 0.6.0" {
+		m.seqNos = nil
+	}
+	return m
+}
+
 func TestEqualLinesOfAnotherUserAreNeverSkipped(t *testing.T) {
-	for _, release := range []string{"this", "0.6.0"} {
+	for _, release := range releases {
 		for _, o := range []ImportOptions{{}, {Source: "log"}, {Source: "log", Overlap: OverlapKeep}} {
-			m := newMockLedger(t)
-			if release == "0.6.0" {
-				m.writers = nil
-			}
+			m := newMockLedgerOf(t, release)
 			ann, bob := m.user("ann").in("c"), m.user("bob").in("c")
 			testkit.NoError(t, ann.importText(o, "started\ndone\n"))
 			bob.addOwn()
@@ -56,13 +66,50 @@ func TestEqualLinesOfAnotherUserAreNeverSkipped(t *testing.T) {
 }
 
 func TestOwnEqualLineDoesNotHideAnotherUser(t *testing.T) {
+	for _, release := range releases {
+		m := newMockLedgerOf(t, release)
+		ann, bob := m.user("ann").in("c"), m.user("bob").in("c")
+		testkit.NoError(t, ann.importText(ImportOptions{}, "started\ndone\n"))
+		bob.addOwn()
+		testkit.NoError(t, bob.importText(ImportOptions{Overlap: OverlapAppend}, "other\ndone\n"))
+		err := bob.importText(ImportOptions{}, "started\ndone\n")
+		if !strings.Contains(fmt.Sprint(err), "another user") {
+			t.Errorf("%s: got %v, want a refusal", release, err)
+		}
+		if release == "a node of 0.6.0" {
+			ann.ledger.EarlierIDs = []string{"ann"}
+		}
+		testkit.NoError(t, ann.importText(ImportOptions{}, "started\ndone\n"))
+	}
+}
+
+func TestOwnEqualLineDoesNotHideAnotherUserFromAPipe(t *testing.T) {
 	m := newMockLedger(t)
 	ann, bob := m.user("ann").in("c"), m.user("bob").in("c")
-	testkit.NoError(t, ann.importText(ImportOptions{}, "started\ndone\n"))
-	testkit.NoError(t, bob.importText(ImportOptions{}, "other\ndone\n"))
-	err := bob.importText(ImportOptions{}, "started\ndone\n")
+	testkit.NoError(t, ann.importText(ImportOptions{}, "started\nwork\ndone\n"))
+	testkit.NoError(t, bob.importText(ImportOptions{Overlap: OverlapAppend}, "other\ndone\n"))
+	_, err := bob.ledger.Follow(t.Context(), "pipe", strings.NewReader("work\ndone\nmore\n"), bob.options(ImportOptions{}))
 	if !strings.Contains(fmt.Sprint(err), "from another user") {
 		t.Errorf("got %v, want a refusal", err)
+	}
+}
+
+func TestImportWhoseWriterIsGoneNeedsTheUsersWord(t *testing.T) {
+	m := newMockLedgerOf(t, "sources of 0.6.0")
+	ann := m.user("ann").in("c")
+	testkit.NoError(t, ann.importText(ImportOptions{}, "started\ndone\n"))
+	m.mu.Lock()
+	m.horizon = len(m.entries)
+	m.mu.Unlock()
+	err := ann.importText(ImportOptions{}, "started\ndone\nmore\n")
+	if !strings.Contains(hint.Of(err), "--earlier-user ann") {
+		t.Errorf("got %v, want a refusal", err)
+	}
+	ann.ledger.EarlierIDs = []string{"ann"}
+	testkit.NoError(t, ann.importText(ImportOptions{}, "started\ndone\nmore\n"))
+	got, _ := ann.stored()
+	if !slices.Equal(got, []string{"started", "done", "more"}) {
+		t.Errorf("got %q, want each line once", got)
 	}
 }
 
@@ -84,17 +131,18 @@ func TestLinesThatAnotherUserWritesMeanwhileAreNotTakenForOwn(t *testing.T) {
 
 func TestOneSearchFindsTheWriterOfAllFilesOfAnEarlierRelease(t *testing.T) {
 	const count = 20
-	m := newMockLedger(t)
-	m.writers = nil
-	u := m.user("ann").in("c")
-	var files []ImportFile
-	for i := range count {
-		files = append(files, fileWith(fmt.Sprint("log.", i), fmt.Appendln(nil, "day", i), time.Time{}))
-	}
-	run := func() { testkit.NoError(t, u.run(ImportOptions{Source: "log", Overlap: OverlapKeep}, 0, files...)) }
-	run()
-	listed := m.listedBy(run)
-	if listed > count {
-		t.Errorf("a run without new lines has read %d entries, want at most the collection's %d", listed, count)
+	for _, release := range releases {
+		m := newMockLedgerOf(t, release)
+		u := m.user("ann").in("c")
+		var files []ImportFile
+		for i := range count {
+			files = append(files, fileWith(fmt.Sprint("log.", i), fmt.Appendln(nil, "day", i), time.Time{}))
+		}
+		run := func() { testkit.NoError(t, u.run(ImportOptions{Source: "log", Overlap: OverlapKeep}, 0, files...)) }
+		run()
+		listed := m.listedBy(run)
+		if listed > count {
+			t.Errorf("%s: a run without new lines has read %d entries, want at most the collection's %d", release, listed, count)
+		}
 	}
 }

@@ -180,6 +180,8 @@ type Source struct {
 type SourceState struct {
 	Source
 	Writer string `json:"writer,omitempty"` // of the last entry. Releases up to 0.6.0 have not recorded it
+
+	SeqNo synod.SeqNo `json:"seqno,omitempty"` // of its last entry. Nodes of 0.6.0 do not tell it
 }
 
 // After returns the source with one more entry.

@@ -163,13 +163,14 @@ func (t *table) checkRow(r Record, values []string) error {
 	return nil
 }
 
-// isAboveData reports whether a row has only text, and some of it is above data in the next row.
+// isAboveData reports whether a row has only text, and some of it could name data in the next row. As in namesData,
+// a word for a missing value is no name.
 func isAboveData(row, next []string) bool {
 	if len(row) != len(next) || slices.ContainsFunc(row, isData) {
 		return false
 	}
 	for i, value := range row {
-		if value != "" && isData(next[i]) {
+		if !absent.MatchString(value) && isData(next[i]) {
 			return true
 		}
 	}

@@ -165,7 +165,7 @@ func (t *table) useHeader() error {
 	h := &t.header
 	h.text, h.line = r.Text, r.Line
 	// A name is no data, and each entry repeats it, so it does not depend on how the file was saved.
-	h.names = cells(bytes.ReplaceAll(r.Text, []byte("\r\n"), []byte("\n")), q)
+	h.names = cells(withLF(r.Text), q)
 	if len(h.names) > 1 { // checkRow must see each separator below a single name
 		t.quoting.separators = separator
 	}
@@ -188,6 +188,8 @@ func (t *table) useHeader() error {
 	}
 	return nil
 }
+
+func withLF(text []byte) []byte { return bytes.ReplaceAll(text, []byte("\r\n"), []byte("\n")) }
 
 // useColumns takes the separator that gives the first row a cell for each name.
 func (t *table) useColumns() (err error) {

@@ -53,6 +53,9 @@ type Options struct {
 	Finished bool      // nothing will be added to the text, so that its end also ends a record
 	CodePage *CodePage // of the records that are not UTF-8; if nil, these are bad
 	Table    Table     // for CSV
+
+	// WantsLineEnd makes a bad record of a last line that only Finished would end.
+	WantsLineEnd bool
 }
 
 // UnfinishedError ends a file that is still being written. All records before it are whole.
@@ -71,8 +74,7 @@ var ErrNoLineEnd = errors.New("it has no line end, so it may be half-written")
 // Records yields the records of a text in UTF-8, or in UTF-16 with a byte-order mark. An error ends them.
 func Records(r io.Reader, o Options) iter.Seq2[Record, error] {
 	return func(yield func(Record, error) bool) {
-		in, converted, err := asUTF8(r)
-		s := &scanner{in: in, converted: converted, finished: o.Finished, codePage: o.CodePage, line: 1, record: Record{Line: 1}}
+		s, err := newScanner(r, o)
 		next := map[Format]func() (Record, error){
 			JSONLines: s.jsonLine, Text: s.textLine, CSV: newTable(s, o.Table).next, JSONArray: (&array{scanner: s}).element,
 		}[o.Format]
@@ -80,6 +82,9 @@ func Records(r io.Reader, o Options) iter.Seq2[Record, error] {
 			var record Record
 			record, err = next()
 			blank := record.Fault == nil && len(bytes.Trim(record.Text, " \t\r")) == 0
+			if o.WantsLineEnd && !blank && mayGoOn(record, o.Format) {
+				record.Text, record.Fault = nil, ErrNoLineEnd
+			}
 			if err == nil && !blank && !yield(record, nil) {
 				return
 			}
@@ -93,6 +98,11 @@ func Records(r io.Reader, o Options) iter.Seq2[Record, error] {
 	}
 }
 
+// mayGoOn reports whether a good record would be another one if its text grew.
+func mayGoOn(r Record, format Format) bool {
+	return r.Unended && r.Fault == nil && (format == Text || format == CSV || number.Match(r.Raw))
+}
+
 // scanner collects the bytes of one record after the other, and counts lines.
 type scanner struct {
 	in        *bufio.Reader
@@ -102,6 +112,11 @@ type scanner struct {
 	line      int
 	afterCR   bool
 	record    Record
+}
+
+func newScanner(r io.Reader, o Options) (*scanner, error) {
+	in, converted, err := asUTF8(r)
+	return &scanner{in: in, converted: converted, finished: o.Finished, codePage: o.CodePage, line: 1, record: Record{Line: 1}}, err
 }
 
 // collect reads a record up to the byte that cut finds in one of its parts, and drops that byte. cut
