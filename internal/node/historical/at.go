@@ -258,7 +258,7 @@ func (t *timeline) forget() {
 
 func (t *timeline) want(name string) bool {
 	if name == "" {
-		return slices.ContainsFunc(t.maps, func(m string) bool { return !isPublic(m) })
+		return slices.ContainsFunc(t.maps, func(m string) bool { return !kv.IsPublic(m) })
 	}
 	_, found := slices.BinarySearch(t.maps, name)
 	return found

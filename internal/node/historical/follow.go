@@ -6,7 +6,6 @@ import (
 	"errors"
 	"log/slog"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
@@ -134,7 +133,7 @@ func (f *Follower) Stop() {
 	f.mu.Unlock()
 }
 
-func (f *Follower) public() bool { return strings.HasPrefix(f.mapName, "public:") }
+func (f *Follower) public() bool { return kv.IsPublic(f.mapName) }
 
 // deliver passes the writes that a scanner has found.
 func (f *Follower) deliver(s scanned) {

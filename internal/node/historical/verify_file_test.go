@@ -10,6 +10,7 @@ import (
 	"synod"
 	"synod/internal/lab/testkit"
 	"synod/internal/lab/testkit/tier"
+	"synod/internal/store/kv"
 	"synod/internal/store/ledger"
 )
 
@@ -77,7 +78,7 @@ func TestEachReaderSuspectsTheDamagedFile(t *testing.T) {
 			return err
 		},
 		"index": func(p *past) error {
-			_, err := p.newScanner(0).advance(t.Context(), isPublic, func(scanned) {})
+			_, err := p.newScanner(0).advance(t.Context(), kv.IsPublic, func(scanned) {})
 			return err
 		},
 	}

@@ -3,7 +3,6 @@ package historical
 import (
 	"bytes"
 	"errors"
-	"strings"
 
 	"synod"
 	"synod/internal/store/kv"
@@ -46,7 +45,7 @@ func (h *History) IndexBlock(table string, seqno synod.SeqNo, check func([]byte)
 		return nil, h.explain(err)
 	}
 	maps, err := kv.DecodeDomain(entries[0].PublicMaps, true)
-	if !isPublic(table) {
+	if !kv.IsPublic(table) {
 		maps, err = h.private(entries[0])
 	}
 	var block []byte
@@ -82,8 +81,6 @@ func (h *History) Skipped() synod.SeqNo { return synod.SeqNo(h.skipped.Load()) }
 
 // Hidden reports whether the store lacks the private maps, because the service is being recovered.
 func (h *History) Hidden() bool { return h.cfg.Hidden() }
-
-func isPublic(mapName string) bool { return strings.HasPrefix(mapName, "public:") }
 
 // upTo returns the ID of a committed transaction.
 func (h *History) upTo(seqno synod.SeqNo) synod.TxID {

@@ -44,7 +44,7 @@ func (s *Store) NewForBase() *Store {
 func BaseOf(loaded *Store) *Base {
 	b := loaded.NewBase()
 	for _, t := range loaded.sortedTables() {
-		if isPublic(t.name) {
+		if IsPublic(t.name) {
 			b.total.remove(t)
 			continue
 		}
@@ -69,7 +69,7 @@ func (t *table) settle(seqno uint64, count int) {
 func (b *Base) Apply(ws *WriteSet, seqno synod.SeqNo) {
 	for i := range ws.Maps {
 		m := &ws.Maps[i]
-		if isPublic(m.Name) || len(m.Writes)+len(m.Removes) == 0 {
+		if IsPublic(m.Name) || len(m.Writes)+len(m.Removes) == 0 {
 			continue
 		}
 		t := b.tables[m.Name]
@@ -128,5 +128,5 @@ func (ws *WriteSet) Public() *WriteSet {
 	if !ws.HasPrivate() {
 		return ws
 	}
-	return &WriteSet{Maps: slices.DeleteFunc(slices.Clone(ws.Maps), func(m MapWrites) bool { return !isPublic(m.Name) })}
+	return &WriteSet{Maps: slices.DeleteFunc(slices.Clone(ws.Maps), func(m MapWrites) bool { return !IsPublic(m.Name) })}
 }

@@ -18,7 +18,7 @@ import (
 func AppendDomain(dst []byte, ws *WriteSet, public bool) []byte {
 	for i := range ws.Maps {
 		m := &ws.Maps[i]
-		if len(m.Writes)+len(m.Removes) == 0 || isPublic(m.Name) != public {
+		if len(m.Writes)+len(m.Removes) == 0 || IsPublic(m.Name) != public {
 			continue
 		}
 		dst = binary.LittleEndian.AppendUint64(dst, uint64(len(m.Name)))
@@ -143,7 +143,7 @@ func (d *decoder) mapWrites() MapWrites {
 // checkName records a fault for a name that is not allowed at this place. seen is used only
 // after the first name out of order; CCF always writes the names in order.
 func (d *decoder) checkName(name string, public bool, before []MapWrites) {
-	if isPublic(name) != public {
+	if IsPublic(name) != public {
 		d.fail("map of the other domain")
 	}
 	if d.seen == nil && len(before) > 0 && name <= before[len(before)-1].Name {

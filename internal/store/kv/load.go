@@ -61,7 +61,7 @@ func (l *Loader) Map(name string, version synod.SeqNo) error {
 // slices are copied. The error means that the key occurred before, or is too large.
 func (l *Loader) Put(key, value []byte, version synod.SeqNo) error {
 	t := l.table
-	if l.store.forBase && isPublic(t.name) {
+	if l.store.forBase && IsPublic(t.name) {
 		return nil
 	}
 	if l.store.only != nil && !slices.Contains(l.store.only, t.name) {

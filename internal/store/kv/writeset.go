@@ -20,12 +20,13 @@ type Write struct{ Key, Value []byte }
 // (CCF: src/kv/kv_types.h).
 const publicPrefix = "public:"
 
-func isPublic(name string) bool { return strings.HasPrefix(name, publicPrefix) }
+// IsPublic reports whether the ledger has the writes to a map in the clear.
+func IsPublic(name string) bool { return strings.HasPrefix(name, publicPrefix) }
 
 // HasPrivate reports whether the write set contains a map that the ledger encrypts.
 func (ws *WriteSet) HasPrivate() bool {
 	for i := range ws.Maps {
-		if m := &ws.Maps[i]; !isPublic(m.Name) && len(m.Writes)+len(m.Removes) > 0 {
+		if m := &ws.Maps[i]; !IsPublic(m.Name) && len(m.Writes)+len(m.Removes) > 0 {
 			return true
 		}
 	}

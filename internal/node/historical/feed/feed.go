@@ -7,7 +7,6 @@ package feed
 import (
 	"context"
 	"slices"
-	"strings"
 	"sync/atomic"
 	"time"
 
@@ -97,7 +96,7 @@ func (all *Feeds) Changes(ctx context.Context, q app.FeedQuery, tell func(*app.S
 	}
 	defer func() { all.counts.Leave(q.Caller, behind) }()
 	f := reader{all: all, caller: q.Caller, next: q.After + 1, maps: q.Maps}
-	f.private = !q.MapsOnly || slices.ContainsFunc(q.Maps, func(m string) bool { return !strings.HasPrefix(m, "public:") })
+	f.private = !q.MapsOnly || slices.ContainsFunc(q.Maps, func(m string) bool { return !kv.IsPublic(m) })
 	due := time.NewTicker(AliveEvery)
 	defer due.Stop()
 	f.tell = func(s *app.State) error {
