@@ -26,7 +26,7 @@ func TestListOfHalfAResponseIsNoSuccess(t *testing.T) {
 	for _, line := range []string{
 		"member list", "user list", "proposal list", "jwt list", "seat list", "app ci-key list", "trust status", "trust successions --out $DIR/successions.json",
 		"network list", "network events bank", "operation list bank", "backup list bank",
-		"server tokens list",
+		"server tokens list", "logs bank", "recovery offers", "app show", "backup show bank monday", "network show bank",
 	} {
 		t.Run(line, func(t *testing.T) {
 			t.Parallel()
