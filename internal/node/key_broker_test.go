@@ -214,7 +214,7 @@ func TestKeyBrokerServesSignedEvidenceOnly(t *testing.T) {
 }
 
 // The recovered ledger has the approval and the grant, as one has that ends before their revocation.
-func TestKeyBrokerReleasesNothingAfterARecoveryUntilAllConsentAgain(t *testing.T) {
+func TestKeyBrokerReleasesNothingAfterAnUnsignedRecoveryUntilAllConsentAgain(t *testing.T) {
 	tier.Check(t)
 	t.Parallel()
 	s := startBroker(t)
@@ -229,13 +229,42 @@ func TestKeyBrokerReleasesNothingAfterARecoveryUntilAllConsentAgain(t *testing.T
 	for i := range next.members {
 		_, _ = next.member(i).Vote(t.Context(), open.ID, client.BallotFor) // a host could have kept these ballots
 	}
-	w.want(next, "members have not approved training again")
+	w.want(next, "no majority of the members has signed")
 	next.pass(w.setWorkload())
-	w.want(next, "has not granted bank/key/loans again")
+	w.want(next, "no majority of the keepers has signed")
 	next.wantBroker(200, "PUT", w.grantPath(), "")
 	w.want(next, brokersSecret)
 	listed := next.wantBroker(200, "GET", "/releases", "").body
 	if strings.Count(listed, `"transaction":"`) != 2 {
 		t.Errorf("got the releases %s, want one from each side of the recovery", listed)
 	}
+}
+
+func TestKeyBrokerRefusesAWorkloadWhoseRevocationARestoreHasLost(t *testing.T) {
+	tier.Check(t)
+	t.Parallel()
+	s := startBroker(t)
+	w := workloadOnSNP(testkit.Must(snpRoot().NewChip(simulated.Model{TCB: presentTCB})), 'a', true)
+	approval := testkit.Must(s.propose(w.setWorkload()))
+	s.wantBroker(200, "PUT", w.grantPath(), "")
+
+	next := s.recover(false)
+	next.reopen()
+	next.signRecovery(s.ServiceCertificate(), 0)
+	w.want(next, "no majority of the members has signed")
+	next.signRecovery(s.ServiceCertificate(), 1)
+	w.want(next, "no majority of the keepers has signed")
+	next.wantBroker(200, "PUT", w.grantPath(), "")
+	w.want(next, brokersSecret)
+
+	body := fmt.Sprintf(`{"suspend":true,"actions":[{"name":"end_permit","args":{"id":"workload/training/%s"}}]}`, string(approval.ID))
+	again := testkit.Must(next.member(2).Propose(t.Context(), []byte(body)))
+	w.want(next, "had ended before the recovery")
+	testkit.Must(next.member(2).Vote(t.Context(), again.ID, client.BallotFor))
+	if testkit.Must(next.member(1).Vote(t.Context(), again.ID, client.BallotFor)).State != client.ProposalAccepted {
+		t.Fatal("the proposal has not passed")
+	}
+	w.want(next, "had ended before the recovery")
+	next.pass(w.setWorkload())
+	w.want(next, brokersSecret)
 }

@@ -3,6 +3,14 @@
 {
   const workloads = () => ccf.kv['public:ccf.gov.key-broker.workloads']
 
+  // Members and their keepers remember each permit that has ended, and end it again if a recovery brings it back.
+  const setPermit = (id, isInForce) => ccf.kv['public:ccf.gov.synod.permits'].set(ccf.strToBuf(id), ccf.jsonCompatibleToBuf(isInForce))
+
+  function endApproval(name) {
+    const row = workloads().get(ccf.strToBuf(name))
+    if (row) setPermit(ccf.bufToJsonCompatible(row).permit, false)
+  }
+
   const matching = (pattern, advice) => (value, name) => {
     kind.string(value, name)
     if (!pattern.test(value)) throw new Error(`${name} is ${JSON.stringify(value)}: use ${advice}`)
@@ -56,7 +64,7 @@
     return Array.from(new Uint8Array(digest), byte => byte.toString(16).padStart(2, '0')).join('')
   }
 
-  // See presentStart in src/store.ts. A host could also cut the ledger before the deciding ballot, and send that again.
+  // See isInForce in src/store.ts. A host could also cut the ledger before the deciding ballot, and send that again.
   function startFor(proposal) {
     const info = ccf.kv['public:ccf.gov.service.info'].get(new ArrayBuffer(8))
     const start = ccf.bufToJsonCompatible(info).current_service_create_txid
@@ -69,7 +77,7 @@
   {
     "title": "Let this code get the listed secrets",
     "summary": "The workload {name} may get {secrets}, if each secret's owner consents too. It is any {platform} machine whose virtual machine has the digest {measurement}, whose initdata has the digest {host_data}, and whose firmware is at least {minimum_firmware}. This code can do anything with the secrets, so build it yourself, and compare both digests.",
-    "description": "This replaces a workload of the same name, and lasts until the next recovery.",
+    "description": "This replaces a workload of the same name.",
     "required": ["name", "secrets", "platform", "measurement", "host_data", "minimum_firmware"],
     "properties": {
       "name": { "title": "Workload", "type": "string", "maxLength": 63, "examples": ["training"] },
@@ -113,7 +121,10 @@
         const other = ccf.bufToJsonCompatible(row)
         if (other.digest === digest && other.name !== name) throw new Error(`The workload ${other.name} has the same code: change that one`)
       })
-      const workload = { name, secrets, platform, measurement, hostData: host_data, digest, policy: policyOf(args), proposal, start: startFor(proposal) }
+      const permit = `workload/${name}/${proposal}`
+      endApproval(name) // it may have allowed more
+      setPermit(permit, true)
+      const workload = { name, secrets, platform, measurement, hostData: host_data, digest, policy: policyOf(args), proposal, permit, start: startFor(proposal) }
       workloads().set(ccf.strToBuf(name), ccf.jsonCompatibleToBuf(workload))
     },
   })
@@ -131,7 +142,21 @@
     run({ name }) {
       // After a mistyped name, members must not believe that the workload is revoked.
       if (!workloads().has(ccf.strToBuf(name))) throw new Error(`There is no workload ${name}`)
+      endApproval(name)
       workloads().delete(ccf.strToBuf(name))
     },
+  })
+
+  /* @action end_permit
+  {
+    "title": "End a workload's approval or an owner's grant again",
+    "description": "The approval of a recovery proposes this, if the recovery has undone a revocation or a withdrawal.",
+    "required": ["id"],
+    "properties": { "id": { "title": "Permit", "type": "string", "maxLength": 200, "examples": ["grant/5a5a5a5a5a5a5a5a5a5a5a5a5a5a5a5a"] } }
+  }
+  */
+  actions.set('end_permit', {
+    check: wants({ id: matching(/^(workload|grant)\/[\w./-]{1,190}$/, 'the ID that the review of the recovery names') }),
+    run: ({ id }) => setPermit(id, false),
   })
 }

@@ -13,7 +13,9 @@ function approve(changes: Partial<Workload> = {}): void {
   const policy = { snp: { measurements: [measurement], hostData: { [hostData]: '' }, tcbVersions } }
   const code = { platform: 'SNP', measurement, hostData, digest, policy }
   const workload = { name: 'training', secrets: [SECRET], ...code, proposal: 'first', start: '2.1', ...changes }
-  workloads().set(ccf.strToBuf(workload.name), ccf.jsonCompatibleToBuf(workload))
+  const permit = `workload/${workload.name}/${workload.proposal}`
+  workloads().set(ccf.strToBuf(workload.name), ccf.jsonCompatibleToBuf({ ...workload, permit }))
+  ccf.kv['public:ccf.gov.synod.permits'].set(ccf.strToBuf(permit), ccf.strToBuf('true'))
 }
 function start(txid: string): void {
   const info = ccf.jsonCompatibleToBuf({ current_service_create_txid: txid })
@@ -99,7 +101,7 @@ describe('a release', () => {
     refused(get(), 'grant')
   })
 
-  test('needs a new vote and a new grant after a recovery', () => {
+  test('needs a new vote and a new grant after a recovery that nobody has signed', () => {
     const token = attest().json().token
     start('4.90')
     refused(attest(), 'workload', 'since the recovery')

@@ -3,11 +3,11 @@ import { type DecodedRequest, endpoint } from 'synod:db'
 import { fromBase64url, randomHex, sha256, toHex } from './bytes'
 import { checkTee, evidenceOf } from './evidence'
 import { encrypt, type PublicKey, publicKeyIn } from './jwe'
+import { isInForce, whyNotInForce } from './permits'
 import { failed, Refusal, reading } from './refusal'
 import {
   allWorkloads,
   grants,
-  isInForce,
   keyOf,
   pathOf,
   releases,
@@ -86,8 +86,8 @@ function workloadFor(found: Attested): Workload {
       `members have approved no workload for ${JSON.stringify(found)}`,
     )
   }
-  if (!isInForce(workload))
-    throw failed('workload', `members have not approved ${workload.name} again since the recovery`)
+  const ended = whyNotInForce(workload)
+  if (ended) throw failed('workload', `the approval of ${workload.name} ${ended}`)
   return workload
 }
 
@@ -162,8 +162,8 @@ export const release = kbsEndpoint(request => {
   const secret = secrets.get(keyOf(name))
   if (!grant || !secret)
     throw failed('grant', `${name.organisation} has not granted ${path} to the code ${workload.digest}`, 403)
-  if (!isInForce(grant))
-    throw failed('grant', `${name.organisation} has not granted ${path} again since the recovery`, 403)
+  const ended = whyNotInForce(grant)
+  if (ended) throw failed('grant', `the grant of ${path} ${ended}`, 403)
   record(name.organisation, {
     secret: path,
     version: secret.version,

@@ -1,15 +1,14 @@
 // The endpoints for users. Members vote on each user's data: {"organisation", "role"}. None of these returns a secret.
 import { type DecodedRequest, endpoint, type ListOptions } from 'synod:db'
 import { randomHex, toBase64url } from './bytes'
+import { endPermit, isInForce, newPermit } from './permits'
 import { Refusal } from './refusal'
 import {
   allWorkloads,
   endorsements,
   grants,
-  isInForce,
   keyOf,
   pathOf,
-  presentStart,
   releases,
   type SecretName,
   secretNamedIn,
@@ -80,6 +79,12 @@ function grantsOf(name: SecretName) {
   return all
 }
 
+/** Says whether there was one. */
+function endGrant(name: SecretName, digest: string): boolean {
+  endPermit(grants.get([...keyOf(name), digest]))
+  return grants.delete([...keyOf(name), digest])
+}
+
 export const deposit = allowOwner((name, request) => {
   // A replaced key could be the only one for some data.
   if (secrets.has(keyOf(name)))
@@ -90,7 +95,7 @@ export const deposit = allowOwner((name, request) => {
 
 export const discard = allowOwner(name => {
   if (!secrets.delete(keyOf(name))) throw missing(`secret ${pathOf(name)}`)
-  for (const { digest } of grantsOf(name)) grants.delete([...keyOf(name), digest])
+  for (const { digest } of grantsOf(name)) endGrant(name, digest)
   return { statusCode: 204 }
 })
 
@@ -98,13 +103,18 @@ export const grant = allowOwner((name, { pathParams: { digest }, caller }) => {
   if (!secrets.has(keyOf(name))) throw missing(`secret ${pathOf(name)}`)
   const workload = allWorkloads().find(w => w.digest === digest && isInForce(w))
   if (!workload) throw missing(`approved workload with the digest ${digest}. GET /app/workloads lists them`)
-  grants.put({ ...name, digest, user: caller.id as string, start: presentStart() })
+  // A script may repeat its grants, and members are shown each change of a permit.
+  const present = grants.get([...keyOf(name), digest])
+  if (!present || !isInForce(present)) {
+    endGrant(name, digest)
+    grants.put({ ...name, digest, user: caller.id as string, ...newPermit() })
+  }
   return { body: { secret: pathOf(name), workload: workload.name, digest } }
 })
 
 export const withdraw = allowOwner((name, { pathParams: { digest } }) => {
   // After a mistyped digest, the owner must not believe that the grant has ended.
-  if (!grants.delete([...keyOf(name), digest])) throw missing(`grant of ${pathOf(name)} to ${digest}`)
+  if (!endGrant(name, digest)) throw missing(`grant of ${pathOf(name)} to ${digest}`)
   return { statusCode: 204 }
 })
 

@@ -1,9 +1,10 @@
 // The tables. All but the workloads are private: the ledger has them only encrypted.
 import { type DecodedRequest, table } from 'synod:db'
+import type { Permitted } from './permits'
 import { Refusal } from './refusal'
 
 /** What set_workload has stored. */
-export interface Workload {
+export interface Workload extends Permitted {
   name: string
   secrets: string[]
   platform: string
@@ -12,7 +13,6 @@ export interface Workload {
   digest: string
   policy: EvidencePolicy
   proposal: string
-  start: string
 }
 
 export interface SecretName {
@@ -27,11 +27,10 @@ interface Secret extends SecretName {
   base64url: string
 }
 
-interface Grant extends SecretName {
+interface Grant extends SecretName, Permitted {
   /** Of a workload. */
   digest: string
   user: string
-  start: string
 }
 
 interface Release {
@@ -71,23 +70,7 @@ export const usedNonces = table<{ id: string }>('key-broker.nonces', { key: ['id
 /** The keys that authenticate nonces and tokens. */
 export const tokenKeys = table<{ start: string; base64url: string }>('key-broker.token-keys', { key: ['start'] })
 
-/**
- * The transaction with which the service was founded, or last recovered.
- *
- * The host chooses the ledger that a recovery reads, and can leave out a revocation. So workloads, grants and tokens
- * count only under the start at which they were given. No host can repeat a start: a ledger that has one leads to a later one.
- */
-export function presentStart(): string {
-  const info = ccf.kv['public:ccf.gov.service.info'].get(new ArrayBuffer(8))
-  const start =
-    info && ccf.bufToJsonCompatible<{ current_service_create_txid?: string }>(info).current_service_create_txid
-  if (!start) throw new Error('the service does not say when it has started')
-  return start
-}
-
-export const isInForce = (given: { start: string }): boolean => given.start === presentStart()
-
-/** Also those that have lapsed. */
+/** Also those that are not in force. */
 export function allWorkloads(): Workload[] {
   const all: Workload[] = []
   ccf.kv['public:ccf.gov.key-broker.workloads'].forEach(row => {

@@ -3,8 +3,9 @@
 // Only this file verifies them, with one key and one algorithm, and before it reads any part. The text has the form of
 // a JWT only because clients of Confidential Containers look for exp in it.
 import { fromBase64url, toBase64url } from './bytes'
+import { presentStart } from './permits'
 import { failed, reading } from './refusal'
-import { presentStart, tokenKeys } from './store'
+import { tokenKeys } from './store'
 
 type Kind = 'nonce' | 'token'
 

@@ -30,7 +30,9 @@ type List struct {
 	Ended map[string]int `json:"ended,omitempty"`
 	// Withheld says that Ledger and Ended are not the node's present ones. A node shows them only to members and their keepers.
 	Withheld bool `json:"withheld,omitempty"`
-	// Proposed has the members who have suspended a user in this recovery, by UserKey or RolesKey. The vote may be over.
+	// Permits says for each permit whether it is in force. It is false for one that has ended.
+	Permits map[string]bool `json:"permits,omitempty"`
+	// Proposed has the members who have suspended a user in this recovery, by UserKey, RolesKey or PermitKey. The vote may be over.
 	Proposed map[string][]string `json:"proposed,omitempty"`
 }
 

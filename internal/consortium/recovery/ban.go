@@ -64,7 +64,7 @@ func (b Ban) Name() string {
 		return "other-chips"
 	case banRole:
 		return b.Kind + ":" + b.Limit + ":" + b.Value
-	case banEvaluation, banGrace, banUnread, banRecovery, banMember, banUser, banKey:
+	case banEvaluation, banGrace, banUnread, banRecovery, banMember, banUser, banKey, banPermit:
 		return b.Kind + ":" + b.Value
 	case banEndorsement, banFirmware, banFlag:
 		return strings.TrimSuffix(strings.ReplaceAll(b.Value, " ", ":")+":"+b.Limit, ":")
@@ -93,6 +93,8 @@ func (b Ban) String() string {
 		return "the code that proposal " + words.ShortID(b.Value) + " withdraws"
 	case banMember, banUser:
 		return fmt.Sprintf("the %s %.64q", b.Kind, b.Value)
+	case banPermit:
+		return fmt.Sprintf("the permit %.200q", b.Value)
 	case banKey:
 		return fmt.Sprintf("the key %.64q in the ledger", b.Value)
 	case banRole:

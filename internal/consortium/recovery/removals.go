@@ -21,11 +21,14 @@ import (
 const (
 	banMember = "member"
 	banUser   = "user"
-	banRole   = "role" // Value is a user of the ledger application, and Limit one of holders.Implied
-	banKey    = "key"  // Value is a key whose roles in the ledger application have ended, and Limit its holders.Ending
+	banRole   = "role"   // Value is a user of the ledger application, and Limit one of holders.Implied
+	banPermit = "permit" // see holders.VotedPermits
+	banKey    = "key"    // Value is a key whose roles in the ledger application have ended, and Limit its holders.Ending
 )
 
-func (b Ban) isRemoval() bool { return b.Kind == banMember || b.Kind == banUser || b.isOfLedger() }
+func (b Ban) isRemoval() bool {
+	return b.Kind == banMember || b.Kind == banUser || b.Kind == banPermit || b.isOfLedger()
+}
 
 func (b Ban) isOfLedger() bool { return b.Kind == banRole || b.Kind == banKey }
 
@@ -84,7 +87,21 @@ func (b *Baseline) SeeAccess(w *founding.Watch) {
 		b.ban(removals, "")
 		b.merge(removals) // a decision may have named a user before, without its key
 	}
+	if w.Holders != nil {
+		b.merge(endedPermits(w.Holders))
+	}
 	b.Access = next
+}
+
+// endedPermits needs no earlier list. So a member also learns of a permit that it has never seen in force.
+func endedPermits(list *holders.List) []Ban {
+	var ended []Ban
+	for _, id := range slices.Sorted(maps.Keys(list.Permits)) {
+		if !list.Permits[id] {
+			ended = append(ended, Ban{Kind: banPermit, Value: id})
+		}
+	}
+	return ended
 }
 
 func removalsBetween(was, now *holders.List) []Ban {
@@ -247,7 +264,7 @@ func textsIn(value any) []string {
 	return texts
 }
 
-// Return is one member or user that has a right again which the member has seen removed.
+// Return is one member, user or permit that is back, although the member has seen it removed.
 type Return struct {
 	Removals []Ban
 	// Action removes it again.
@@ -286,7 +303,8 @@ func (b *Baseline) returnsIn(list *holders.List) []Return {
 	for _, removal := range b.Removals() {
 		// Any user of the ledger may have the key.
 		isKeyBack := removal.Kind == banKey && len(list.Ledger) > 0 && list.Ended[removal.Value] < removal.ending()
-		if rights[removal.subject()] || isKeyBack {
+		isPermitBack := removal.Kind == banPermit && list.Permits[removal.Value]
+		if rights[removal.subject()] || isKeyBack || isPermitBack {
 			add(removal, removal.Value)
 		}
 		for _, user := range users[removal.Key] {
@@ -309,6 +327,8 @@ func (r Return) key() string {
 		return holders.RolesKey(first.Value)
 	case banUser:
 		return holders.UserKey(r.user)
+	case banPermit:
+		return holders.PermitKey(first.Value)
 	}
 	return first.Name()
 }
@@ -321,6 +341,8 @@ func (b *Baseline) actionFor(r Return, list *holders.List) majority.Action {
 		return *action("remove_member", object{"member_id": first.Value})
 	case banUser:
 		return *action("remove_user", object{"user_id": r.user})
+	case banPermit:
+		return *action(holders.EndPermit, object{"id": first.Value})
 	case banKey:
 		last := slices.MaxFunc(r.Removals, func(x, y Ban) int { return cmp.Compare(x.ending(), y.ending()) })
 		return *action("set_ledger_user", object{"user_id": first.Value, "roles": []string{}, "ends_key": first.Value, "ending": last.ending()})
@@ -362,7 +384,7 @@ func (r Return) String() string {
 
 // Again has the actions that an approval proposes, and votes for.
 type Again struct {
-	// Users is one proposal that suspends its users. Proposer is the member who makes it. There is none once the member has done so.
+	// Users is one proposal that suspends its users and permits. Proposer is the member who makes it. There is none once the member has done so.
 	Users    []majority.Action `json:"users,omitempty"`
 	Proposer synod.MemberID    `json:"proposer,omitempty"`
 	// Members has one action for each proposal. These follow the opening, before which a service can issue no new shares.

@@ -63,7 +63,7 @@ func (k *Keeper) checkRemovals(ctx context.Context, cl *client.Client, state *mo
 	if len(returned) == 0 {
 		return err
 	}
-	return refuse(delegation.RemedyAccept, "a removed member, user or role is back. If members want that, add --lift %s",
+	return refuse(delegation.RemedyAccept, "a removed member, user, role or permit is back. If members want that, add --lift %s",
 		strings.Join(recovery.Names(returned[0].Removals), " --lift "))
 }
 

@@ -75,6 +75,7 @@ var subjects = map[string]string{
 	tables.Retention:                    "Retention",
 	tables.Seats:                        "Seat {key}",
 	tables.SeatNodes:                    "Node in the seat {key}",
+	tables.GovPrefix + "synod.permits":  "Permit {key}",
 	tables.GovPrefix + "synod.releases": "Release {key}",
 
 	tables.GovPrefix + "synod.ledger_type":    "Type of the ledger",

@@ -7,6 +7,7 @@ import (
 	"synod"
 	"synod/client"
 	"synod/internal/base/holders"
+	"synod/internal/consortium/majority"
 	"synod/internal/consortium/recovery"
 	"synod/internal/consortium/removal"
 	"synod/internal/store/founding"
@@ -73,7 +74,7 @@ func (d Dir) updateAsMember(ctx context.Context, key string, change func(*recove
 func (d Dir) SeeAccessAfter(ctx context.Context, cl *client.Client, by synod.TxID, proposal []byte) error {
 	actions, _ := tables.ProposedActions(proposal) // a constitution may define another format
 	mayRemove := slices.ContainsFunc(actions, func(a tables.ProposedAction) bool {
-		return a.Name == "remove_user" || a.Name == "remove_member" || a.Name == "set_ledger_user"
+		return a.Name == "remove_user" || a.Name == "remove_member" || a.Name == "set_ledger_user" || majority.IsCustom(a.Name) // which may end a permit
 	})
 	if d == "" || !mayRemove {
 		return nil

@@ -22,6 +22,7 @@ func Holders(tx app.Tx, caller []byte) (*holders.List, error) {
 	}
 	all, _ := readSuspensions(tx) // an unreadable row suspends nobody
 	list := &holders.List{Members: voters(tx), Keys: map[string]string{}, Proposed: map[string][]string{}}
+	list.Permits = permits(tx)
 	hasLedgerUsers := tx.Len(holders.Granted)+tx.Len(holders.Assigned) > 0
 	list.Withheld = hasLedgerUsers && !isMemberOrKeeper(tx, caller)
 	if hasLedgerUsers && !list.Withheld {
@@ -42,6 +43,28 @@ func Holders(tx app.Tx, caller []byte) (*holders.List, error) {
 		}
 	}
 	return list, nil
+}
+
+// The limits for one table of permits. Users make the rows of one, and must not make the list too large for members.
+const (
+	permitsMax  = 2000
+	permitIDMax = 200 // bytes
+)
+
+func permits(tx app.Tx) map[string]bool {
+	all := map[string]bool{}
+	for _, table := range holders.PermitTables {
+		left := permitsMax
+		tx.ForEach(table, func(id, row []byte) bool {
+			isInForce, isListed := all[string(id)]
+			if len(id) <= permitIDMax {
+				all[string(id)] = string(row) == "true" && (isInForce || !isListed)
+			}
+			left--
+			return left > 0
+		})
+	}
+	return all
 }
 
 // isMemberOrKeeper reports whether a certificate is a member's, or has the key of a member's present keeper.

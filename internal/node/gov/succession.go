@@ -6,12 +6,14 @@ import (
 
 	"synod"
 	"synod/app"
+	"synod/internal/base/holders"
 	"synod/internal/crypto/cose"
+	"synod/internal/store/successors"
 	"synod/internal/store/tables"
 )
 
 // submitSuccession stores a member's signed statement about the service's key or its members. The node
-// only carries it to verifiers, who do not take the service's word. So it does not read the payload.
+// only carries it to verifiers, who do not take the service's word. It reads the payload only to count signatures.
 func (g *gov) submitSuccession(c *app.Context) error {
 	signed := c.Caller.COSE
 	key := tables.SuccessionsKey(c.Caller.ID, byKeeper(c))
@@ -31,7 +33,11 @@ func (g *gov) submitSuccession(c *app.Context) error {
 	if stored {
 		return nil
 	}
-	return tables.PutJSON(c.Tx(), tables.Successions, key, row.With(signed.Envelope))
+	err = tables.PutJSON(c.Tx(), tables.Successions, key, row.With(signed.Envelope))
+	if err != nil || !holders.HasPermits(c.Tx()) {
+		return err
+	}
+	return successors.NoteSigned(c.Tx())
 }
 
 // listSuccessions also returns the messages of former members, which old trust files need.

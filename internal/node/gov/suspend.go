@@ -17,6 +17,7 @@ import (
 
 // A restore brings back removed users. If a member proposes their removal with "suspend": true, nodes refuse them while
 // that proposal is open. The node does this itself, because a restored service has the constitution of its backup.
+// The same holds for ended permits, except that the application looks up their suspensions.
 //
 // One member can thus shut out any user. So it can do that only around a recovery, with one proposal, and until a
 // majority has voted against. An operator cannot do it at all.
@@ -40,18 +41,21 @@ func (all suspensions) has(matches func(holders.Suspension) bool) bool {
 	return slices.ContainsFunc(slices.Concat(slices.Collect(maps.Values(all))...), matches)
 }
 
-// removedBy returns the users whose access a proposal sets, by their keys in the table, with the roles that they keep.
+// removedBy returns the users and permits whose access a proposal sets, by their keys in the table, with the roles that they keep.
 func removedBy(body []byte) map[string][]string {
 	actions, _ := tables.ProposedActions(body) // a constitution may define another format
 	removed := map[string][]string{}
 	for _, a := range actions {
 		var args map[string]json.RawMessage // a struct would also match "USER_ID", which a constitution ignores
-		var user string
+		var user, permit string
 		var roles []string
 		_ = json.Unmarshal(a.Args, &args) // the user then stays ""
 		_ = json.Unmarshal(args["user_id"], &user)
+		_ = json.Unmarshal(args["id"], &permit)
 		err := json.Unmarshal(args["roles"], &roles)
 		switch {
+		case a.Name == holders.EndPermit && permit != "":
+			removed[holders.PermitKey(permit)] = nil
 		case user == "":
 		case a.Name == "remove_user":
 			removed[holders.UserKey(user)] = nil

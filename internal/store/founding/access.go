@@ -9,12 +9,16 @@ import (
 
 	"synod"
 	"synod/internal/base/accesstables"
+	"synod/internal/base/holders"
 	"synod/internal/store/tables"
 )
 
-// accessNames returns the names that a native application has given, and those of the JavaScript application.
+// accessNames returns the names that a native application has given, those of the JavaScript application, and those of permits.
 func accessNames(tx tables.Reader, native []string) []string {
 	all := slices.Clone(native)
+	if holders.HasPermits(tx) {
+		all = append(all, holders.PermitTables...)
+	}
 	tx.ForEach(tables.Endpoints, func(_, row []byte) bool {
 		var endpoint struct {
 			OpenAPI map[string]json.RawMessage `json:"openapi"`

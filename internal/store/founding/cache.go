@@ -5,6 +5,7 @@ import (
 	"sync"
 
 	"synod"
+	"synod/internal/base/holders"
 	"synod/internal/store/kv"
 	"synod/internal/store/tables"
 )
@@ -44,7 +45,7 @@ func (c *DigestCache) Of(tx Snapshot, nativeAccess ...string) (Digests, error) {
 func (c *DigestCache) keyOf(tx Snapshot) kv.CacheKey {
 	var last synod.SeqNo
 	tx.EachMap(func(name string, version synod.SeqNo, _ int) bool {
-		if strings.HasPrefix(name, tables.GovPrefix) || tables.IsRule(name) || name == tables.Shares || grantsAccess(c.access, name) {
+		if strings.HasPrefix(name, tables.GovPrefix) || tables.IsRule(name) || name == tables.Shares || name == holders.GivenPermits || grantsAccess(c.access, name) {
 			last = max(last, version)
 		}
 		return true

@@ -108,7 +108,8 @@ const (
 	Successions      = "public:synod.internal.successions"       // member ID raw → SignedStatements json; the successions and sets of members that each member has signed, and under its ID and /keeper, those of its keepers
 	UserIDs          = "public:ccf.gov.synod.user_ids"           // fingerprint of a certificate raw → user ID raw; the certificates of each user whose certificate was ever replaced
 	EndedKeys        = "public:ccf.gov.synod.ended_keys"         // SHA-256 of a public key in hex raw → number of its last ending json; removed keys, whose earlier roles in a ledger have ended
-	Suspensions      = "public:synod.internal.suspensions"       // user:ID or roles:ID raw → list json; members' proposals to remove a user who has returned in a recovery, each with member, service, proposal and the roles that it keeps; nodes refuse a user while such a proposal is open
+	Suspensions      = "public:synod.internal.suspensions"       // user:ID, roles:ID or permit:ID raw → list json; members' proposals to remove a user who has returned in a recovery, each with member, service, proposal and the roles that it keeps; nodes refuse a user while such a proposal is open
+	SignedRecoveries = "public:synod.internal.signed_recoveries" // first seqno of a service, in decimal raw → SignedRecovery json; in a service with permits, the recoveries that a majority has signed
 	Recovery         = "public:synod.internal.recovery"          // unit → RecoveryReport json; where a recovered service resumed, and which entries were dropped
 	ListSegments     = "public:synod.internal.list_segments"     // digest of the list's version, 16 bytes, and first seqno raw → segment raw; the list of the transactions of governance, in the format of an index
 	ListBlocks       = "public:synod.internal.list_blocks"       // digest of the list's version raw → block raw; the block of that list that was written last; only the ledger keeps earlier ones

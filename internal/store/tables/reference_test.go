@@ -43,11 +43,12 @@ Keys and values have one of three encodings:
 
 // addedTables are declared outside this package: in the managed constitution and in package ledgerapp.
 const addedTables = "\n## Tables of the managed constitution and of ledgers\n\n" +
-	"The first two tables belong to the [managed constitution](../govern/constitutions.md#the-managed-constitution). The others exist only in a [ledger](../ledger/api.md).\n\n" +
+	"The first two tables belong to the [managed constitution](../govern/constitutions.md#the-managed-constitution). The others exist only in a key broker or a [ledger](../ledger/api.md).\n\n" +
 	"| Table | Holds |\n" +
 	"|---|---|\n" +
 	"| `public:ccf.gov.synod.added_members` | the members that a proposal has added. All others are the first members |\n" +
 	"| `public:ccf.gov.synod.setup` | `true` once the first application, or the first settings of a ledger, are installed. Under the key `sealed_resume`: `true` once the founders' choice of sealed resume is in force |\n" +
+	"| `public:ccf.gov.synod.permits`, `public:synod-permits` | in a key broker: each [permit](../develop/workloads.md#after-a-recovery) of members, and of the application: `true`, or `false` once it has ended |\n" +
 	"| `public:ccf.gov.synod.ledger_type` | whether the ledger is public or private |\n" +
 	"| `public:ccf.gov.synod.ledger_issuers` | the accepted audiences of tokens, by issuer |\n" +
 	"| `public:ccf.gov.synod.ledger_users` | the users that members have set |\n" +

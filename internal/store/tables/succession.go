@@ -33,3 +33,9 @@ func SuccessionsKey(member string, byKeeper bool) []byte {
 	}
 	return []byte(member)
 }
+
+// SignedRecovery is a row of SignedRecoveries.
+type SignedRecovery struct {
+	Previous  uint64 `json:"previous"`   // first seqno of the service that was recovered
+	ByKeepers bool   `json:"by_keepers"` // the first majority was one of keepers alone, which accept no loss of what they have seen
+}

@@ -7,6 +7,7 @@ import (
 	"synod"
 	"synod/internal/crypto/cose"
 	"synod/internal/store/kv"
+	"synod/internal/store/successors"
 	"synod/internal/store/tables"
 )
 
@@ -42,6 +43,10 @@ func (t *transaction) succession() {
 		if err != nil {
 			return err
 		}
-		return tables.PutJSON(tx, tables.Successions, key, before.With(s.raw))
+		err = tables.PutJSON(tx, tables.Successions, key, before.With(s.raw))
+		if err != nil || t.writes(tables.SignedRecoveries) == nil { // nodes up to 0.6.0 write no such row
+			return err
+		}
+		return successors.NoteSigned(tx)
 	})
 }
