@@ -71,11 +71,7 @@ func (r *record) run(ctx, guarded context.Context) {
 	if err != nil {
 		r.fail(ctx, err, context.Cause(guarded))
 	}
-	for i := range r.op.Steps {
-		if r.op.Steps[i].EndedAt.IsZero() {
-			r.op.Steps[i].End(r.op.Status, time.Now().UTC())
-		}
-	}
+	r.op.EndStep(r.op.Status, time.Now().UTC())
 	r.store(ctx)
 }
 
@@ -95,22 +91,10 @@ func (r *record) fail(ctx context.Context, err, interrupted error) {
 }
 
 func (r *record) step(ctx context.Context, name, status, message string) {
-	now := time.Now().UTC()
-	last := len(r.op.Steps) - 1
-	isRunning := last >= 0 && r.op.Steps[last].EndedAt.IsZero()
-	if isRunning && r.op.Steps[last].Name != name {
-		r.op.Steps[last].End(model.OperationSucceeded, now)
+	isNews := r.op.RecordStep(name, status, message, time.Now().UTC())
+	if isNews {
+		r.store(ctx)
 	}
-	if !isRunning || r.op.Steps[last].Name != name {
-		r.op.Steps = append(r.op.Steps, model.OperationStep{Name: name, StartedAt: now})
-	}
-	step := &r.op.Steps[len(r.op.Steps)-1]
-	step.Status, step.Message = status, message
-	if status != model.OperationRunning {
-		step.End(status, now)
-	}
-	r.op.Status = model.OperationRunning
-	r.store(ctx)
 }
 
 // store repeats the end of an operation until the store has it: while the operation runs, no other backup can begin.

@@ -94,6 +94,40 @@ func (s *OperationStep) End(status string, at time.Time) {
 	s.Status, s.EndedAt, s.Progress = status, at, nil
 }
 
+// stepsMax bounds the steps that an operation shows; older ones are dropped.
+const stepsMax = 200
+
+// RecordStep records the beginning or the end of a step, and reports whether that is news.
+func (op *Operation) RecordStep(name, status, message string, now time.Time) bool {
+	last := len(op.Steps) - 1
+	continues := last >= 0 && op.Steps[last].EndedAt.IsZero() && op.Steps[last].Name == name
+	if continues && op.Steps[last].Status == status && op.Steps[last].Message == message {
+		return false
+	}
+	if !continues {
+		op.EndStep(OperationSucceeded, now) // a wait is over
+		op.Steps = append(op.Steps, OperationStep{Name: name, StartedAt: now})
+		op.Steps = op.Steps[max(len(op.Steps)-stepsMax, 0):]
+	}
+	step := &op.Steps[len(op.Steps)-1]
+	step.Status, step.Message = status, message
+	if status != OperationRunning {
+		step.End(status, now)
+	}
+	if op.Status == OperationAccepted {
+		op.Status = OperationRunning
+	}
+	return true
+}
+
+// EndStep ends the running step, if there is one.
+func (op *Operation) EndStep(status string, now time.Time) {
+	last := len(op.Steps) - 1
+	if last >= 0 && op.Steps[last].EndedAt.IsZero() {
+		op.Steps[last].End(status, now)
+	}
+}
+
 // Progress returns that of the running step, or nil.
 func (op Operation) Progress() *Progress {
 	if len(op.Steps) == 0 {

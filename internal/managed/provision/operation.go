@@ -19,35 +19,10 @@ func (w *worker) recordStep(ctx context.Context, s plan.Step, status, message st
 	if w.op == nil {
 		return
 	}
-	name, now := s.RecordedName(), w.m.o.Now().UTC()
-	steps := w.op.Steps
-	if n := len(steps); n > 0 && steps[n-1].EndedAt.IsZero() {
-		last := &steps[n-1]
-		if last.Name == name {
-			if last.Status == status && last.Message == message {
-				return
-			}
-			last.Status, last.Message = status, message
-			if status != model.OperationRunning {
-				last.End(status, now)
-			}
-			w.storeOperation(ctx)
-			return
-		}
-		last.End(model.OperationSucceeded, now) // a wait is over
+	isNews := w.op.RecordStep(s.RecordedName(), status, message, w.m.o.Now().UTC())
+	if isNews {
+		w.storeOperation(ctx)
 	}
-	step := model.OperationStep{Name: name, Status: status, Message: message, StartedAt: now}
-	if status != model.OperationRunning {
-		step.EndedAt = now
-	}
-	if steps = append(steps, step); len(steps) > stepsMax {
-		steps = steps[len(steps)-stepsMax:]
-	}
-	w.op.Steps = steps
-	if w.op.Status == model.OperationAccepted {
-		w.op.Status = model.OperationRunning
-	}
-	w.storeOperation(ctx)
 }
 
 // showProgress records in the running step how far its work has come; now is nil if nothing advances. It
@@ -132,9 +107,7 @@ func didRecover(steps []model.OperationStep) bool {
 // endOperation stores the end of the running operation.
 func (w *worker) endOperation(ctx context.Context, status string, why *model.Error) error {
 	w.op.Status, w.op.Error = status, why
-	if n := len(w.op.Steps); n > 0 && w.op.Steps[n-1].EndedAt.IsZero() {
-		w.op.Steps[n-1].End(status, w.m.o.Now().UTC())
-	}
+	w.op.EndStep(status, w.m.o.Now().UTC())
 	err := w.m.o.Store.UpdateOperation(ctx, *w.op)
 	w.op = nil
 	if errors.Is(err, model.ErrOperationEnded) {

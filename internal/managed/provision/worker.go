@@ -29,8 +29,6 @@ const (
 	// backoffMin and backoffMax bound the pause after a step that failed.
 	backoffMin = 250 * time.Millisecond
 	backoffMax = 30 * time.Second
-	// stepsMax bounds the steps that an operation shows; older ones are dropped.
-	stepsMax = 200
 	// stuckAfter is how long an operation may make no progress before it fails. Waiting for members
 	// does not count.
 	stuckAfter = 10 * time.Minute
