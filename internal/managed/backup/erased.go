@@ -158,9 +158,18 @@ func (r *Remains) lower(to Erased, holder string) {
 	}
 }
 
-// Erase removes a network's outdated files, which a running backup or a lock may have kept. It then finds out how far the store
-// is erased, at most up to wanted. What a bucket keeps after its deletion counts too. It believes what the store says.
+// FindRemains finds out how far a store is erased, at most up to wanted. Unfinished backups count, and what a bucket keeps
+// after its deletion. It believes what the store says, and changes nothing.
+func FindRemains(ctx context.Context, st backupstore.Store, owner Owner, wanted Erased) (Remains, error) {
+	return walkRemains(ctx, st, owner, wanted, false)
+}
+
+// Erase is FindRemains, but removes the network's outdated files, which a running backup or a lock may have kept.
 func Erase(ctx context.Context, st backupstore.Store, owner Owner, wanted Erased) (Remains, error) {
+	return walkRemains(ctx, st, owner, wanted, true)
+}
+
+func walkRemains(ctx context.Context, st backupstore.Store, owner Owner, wanted Erased, removes bool) (Remains, error) {
 	found := Remains{Erased: wanted}
 	seen, err := backupstore.WidestView(ctx, st)
 	if err != nil {
@@ -198,8 +207,10 @@ func Erase(ctx context.Context, st backupstore.Store, owner Owner, wanted Erased
 	dirs = slices.DeleteFunc(dirs, func(dir string) bool {
 		return dir != sharedDir+seriesPrefix(owner.Network) && isSeriesOf(dir, owner.Network)
 	})
-	// A failure shows below, as a file that stays. The credentials need not allow deletion.
-	_ = dropAllOutdated(ctx, st, owner, dirs)
+	if removes {
+		// A failure shows below, as a file that stays. The credentials need not allow deletion.
+		_ = dropAllOutdated(ctx, st, owner, dirs)
+	}
 	unexplained, _ := owner.Shared("")
 	// holds returns up to which entry an object is erased. has is false if the object does not matter.
 	holds := func(key string) (upTo synod.SeqNo, has bool) {
@@ -228,7 +239,7 @@ func Erase(ctx context.Context, st backupstore.Store, owner Owner, wanted Erased
 		}
 		for _, u := range uploads {
 			upTo, has := holds(u.Key)
-			if has && u.Idle {
+			if has && u.Idle && removes {
 				err = u.Abort()
 				has = err != nil
 			}
@@ -238,39 +249,6 @@ func Erase(ctx context.Context, st backupstore.Store, owner Owner, wanted Erased
 		}
 	}
 	return found, nil
-}
-
-// HasUnfinished reports whether a store has ledger files or snapshots of a network that no manifest explains, as a killed
-// backup leaves them. names are those of the network's backups. It changes nothing.
-func HasUnfinished(ctx context.Context, st backupstore.Store, network string, names []string) (bool, error) {
-	dirs := []string{sharedDir + seriesPrefix(network)}
-	var explained []string
-	for _, name := range names {
-		m, err := Read(ctx, st, name)
-		switch {
-		case errors.Is(err, backupstore.ErrNotFound):
-			dirs = append(dirs, name+"/")
-		case err != nil:
-			return false, err
-		default:
-			explained = append(explained, m.key(""))
-		}
-	}
-	isUnexplained := func(o backupstore.Object) bool {
-		_, hasData := erasedIn(o.Key)
-		return hasData && !slices.ContainsFunc(explained, func(dir string) bool { return strings.HasPrefix(o.Key, dir) })
-	}
-	for _, dir := range dirs {
-		objects, err := st.List(ctx, dir)
-		if err != nil || slices.ContainsFunc(objects, isUnexplained) {
-			return err == nil, err
-		}
-		uploads, err := backupstore.UploadsIn(ctx, st, dir)
-		if err != nil || len(uploads) > 0 {
-			return err == nil, err
-		}
-	}
-	return false, nil
 }
 
 func isSeriesOf(dir, network string) bool {

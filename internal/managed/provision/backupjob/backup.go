@@ -119,7 +119,7 @@ func (r *Runner) rotateAndCopy(ctx context.Context, n model.Network, st backupst
 		snapshotWait = rotateTimeout
 	}
 	retention := r.awaitPruning(ctx, n)
-	commit, err := r.rotate(ctx, n, snapshotWait)
+	commit, err := r.sourceOf(n).rotate(ctx, snapshotWait)
 	if err != nil {
 		return nil, commit, fmt.Errorf("cannot end the ledger file: %w", err)
 	}
@@ -140,18 +140,9 @@ func (r *Runner) rotateAndCopy(ctx context.Context, n model.Network, st backupst
 }
 
 // create makes a backup. After an error, the copied files stay for another attempt, or for dropFailed.
-func (r *Runner) create(ctx context.Context, n model.Network, st backupstore.Store, name string, about backup.About, base *backup.Base, src nodefiles.Source) (made *backup.Created, err error) {
+func (r *Runner) create(ctx context.Context, n model.Network, st backupstore.Store, name string, about backup.About, base *backup.Base, src nodefiles.Source) (*backup.Created, error) {
 	about.Number = r.numbering(ctx, st, n.ID, name)
-	if n.IsAttached() {
-		return r.createAttached(ctx, st, name, about, src)
-	}
-	about.Series, err = backup.Resume(ctx, st, name, about.Network)
-	if err != nil {
-		return nil, err
-	}
-	about.Unfinished = r.loadUnfinished(ctx, n.ID, st)
-	about.SaveUnfinished = func(u *backup.Unfinished) { r.saveUnfinished(ctx, n.ID, st, u) }
-	return backup.Create(ctx, st, name, src, about, base, r.o.Scratch)
+	return r.sourceOf(n).create(ctx, st, name, about, base, src)
 }
 
 // dropFailed removes the files of a backup that has failed with an error.

@@ -112,7 +112,7 @@ func (r *Runner) appendContinuous(ctx context.Context, n model.Network) error {
 	if err != nil {
 		return err
 	}
-	commit := r.readCommit(ctx, n)
+	commit := r.sourceOf(n).readCommit(ctx)
 	due := r.pieceDue(n)
 	m, err := r.extendContinuous(ctx, n, st, name, commit)
 	if err != nil && !errors.Is(err, backup.ErrNothing) {
@@ -203,7 +203,7 @@ func (r *Runner) rotateContinuous(ctx context.Context, n model.Network, known co
 	if next.snapshot {
 		snapshotWait = continuousSnapshotWait
 	}
-	reached, err := r.rotate(ctx, n, snapshotWait)
+	reached, err := r.sourceOf(n).rotate(ctx, snapshotWait)
 	next.through = reached.seqno
 	switch {
 	case err == nil:

@@ -13,7 +13,8 @@
 //
 // Goroutines: [Runner.Run] has one for each continuous backup, renewal, survey and search, and one for expiry. Several goroutines may use a Runner.
 //
-// Reading order: runner.go, state.go, schedule.go; backup.go, rotate.go, base.go, made.go, files.go (whole backups); continuous.go, chain.go
-// (continuous ones); attached.go (those of a service that others run); final.go, expire.go (that of a deletion); pruned.go, erasure.go, family.go (after a vote for retention);
+// Reading order: runner.go, state.go, schedule.go; files.go, managed.go, attached.go (where files and commits come from);
+// backup.go, rotate.go, base.go, made.go (whole backups); continuous.go, chain.go
+// (continuous ones); final.go, expire.go (that of a deletion); pruned.go, erasure.go, family.go (after a vote for retention);
 // owner.go, order.go, retention.go; survey.go, damage.go, report.go (their health); stores.go, stage.go, rehearse.go.
 package backupjob

@@ -113,7 +113,7 @@ func (r *Runner) search(ctx context.Context, n model.Network, s *search) error {
 			return fmt.Errorf("%s: %w", st.address, err)
 		}
 		objects += found.Objects
-		if found.MayHide != "" && (found.Objects > 0 || r.hasUsed(ctx, n, st)) {
+		if r.mayHide(ctx, n, st, found) {
 			hiding = st.address + " may keep deleted backups: " + found.MayHide
 		}
 		if found.Erased.SeqNo < lowest.Erased.SeqNo {
@@ -156,6 +156,11 @@ func (r *Runner) searchedStores(n model.Network) (stores []searched, err error) 
 		stores = append(stores, searched{st, model.Redact(address)})
 	}
 	return stores, nil
+}
+
+// mayHide reports whether a store may keep deleted backups of a network out of sight.
+func (r *Runner) mayHide(ctx context.Context, n model.Network, st searched, found backup.Remains) bool {
+	return found.MayHide != "" && (found.Objects > 0 || r.hasUsed(ctx, n, st))
 }
 
 // hasUsed reports whether a network has had backups in a store, as far as the server knows.

@@ -221,6 +221,38 @@ func TestBackupOfADiscardedHistoryIsNotErased(t *testing.T) {
 	}
 }
 
+// emptyBucket responds to a list of versions with a status.
+func emptyBucket(t *testing.T, versions int) backupstore.Store {
+	bucket := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.URL.Query().Has("versions") {
+			w.WriteHeader(versions)
+			return
+		}
+		_, _ = io.WriteString(w, "<ListBucketResult></ListBucketResult>")
+	}))
+	t.Cleanup(bucket.Close)
+	return testkit.Must(backupstore.Policy{S3: true}.Open("s3://K:S@bucket?region=r&endpoint=" + bucket.URL))
+}
+
+func TestDeletedCopyHoldsUpAnErasureWhileItsBucketMayHideObjects(t *testing.T) {
+	t.Parallel()
+	for versions, want := range map[int]string{http.StatusNotImplemented: "Erased", http.StatusForbidden: "Elsewhere"} {
+		g := newRig(t, model.BackupPolicy{})
+		g.r.o.Stores.Named["bucket"] = emptyBucket(t, versions)
+		deleted := model.Deleted{Network: g.n}
+		deleted.ID.Name = "copy"
+		deleted.Desired.Backup.Target = "store:bucket"
+		deleted.Status.Inherited = []string{model.ServiceKey(g.n.Status.ServiceCertificate)}
+		deleted.Status.ServiceCertificate = g.newService()
+		g.r.o.Deleted = func(context.Context) ([]model.Deleted, error) { return []model.Deleted{deleted}, nil }
+		g.n.Status.Retention = &model.Retention{Horizon: 5, Erased: 5}
+		got := g.erasedNow()
+		if got != want {
+			t.Errorf("with %d for a list of versions: got %s, want %s", versions, got, want)
+		}
+	}
+}
+
 func TestStoreThatMayHideObjectsConcernsOnlyItsUsers(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct {
@@ -231,16 +263,8 @@ func TestStoreThatMayHideObjectsConcernsOnlyItsUsers(t *testing.T) {
 		{http.StatusForbidden, "store:bucket", "MayBeHidden"},
 		{http.StatusForbidden, "", "Erased"},
 	} {
-		bucket := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-			if r.URL.Query().Has("versions") {
-				w.WriteHeader(tt.versions)
-				return
-			}
-			_, _ = io.WriteString(w, "<ListBucketResult></ListBucketResult>")
-		}))
-		t.Cleanup(bucket.Close)
 		g := newRig(t, model.BackupPolicy{Target: tt.target})
-		g.r.o.Stores.Named["bucket"] = testkit.Must(backupstore.Policy{S3: true}.Open("s3://K:S@bucket?region=r&endpoint=" + bucket.URL))
+		g.r.o.Stores.Named["bucket"] = emptyBucket(t, tt.versions)
 		g.n.Status.Retention = &model.Retention{Horizon: 5, Erased: 5}
 		if got := g.erasedNow(); got != tt.want {
 			t.Errorf("%+v: got %+v", tt, g.n.Status.Conditions)

@@ -84,7 +84,7 @@ func (r *Runner) elsewhere(ctx context.Context, f family, stores []searched, upT
 		places = append(places, "backups in a store that neither the network nor the server's configuration names")
 	}
 	if f.n.IsAttached() {
-		places = append(places, "the other parties' backups and the ledgers that hosts have set aside")
+		places = append(places, "the other parties' backups, those from before the network was attached, and the ledgers that hosts have set aside")
 	}
 	if slices.ContainsFunc(f.existing, func(other model.Network) bool { return r.relativeMayHave(ctx, f.n, other, true, upTo) }) {
 		places = append(places, "another network that a restore has given the same history")
@@ -99,7 +99,8 @@ func (r *Runner) elsewhere(ctx context.Context, f family, stores []searched, upT
 	return places, err
 }
 
-// deletedMayHave is relativeMayHave for a deleted network. No search of its own looks at its kept disks or unfinished backups.
+// deletedMayHave is relativeMayHave for a deleted network. No search of its own looks at its kept disks, its
+// unfinished backups, or what its buckets keep.
 func (r *Runner) deletedMayHave(ctx context.Context, n, other model.Network, upTo uint64) bool {
 	if sharedUpTo(n, other) == 0 {
 		return false
@@ -117,12 +118,32 @@ func (r *Runner) deletedMayHave(ctx context.Context, n, other model.Network, upT
 		has, err = retaining.HasOtherCopies(ctx, r.o.Key(other.ID))
 	}
 	return has || err != nil || slices.ContainsFunc(stores, func(st searched) bool {
-		names, err := namesOf(ctx, st, other.ID)
-		if err == nil {
-			has, err = backup.HasUnfinished(ctx, st.Store, other.ID.ResourceID(), names)
-		}
-		return has || err != nil
+		found, err := backup.FindRemains(ctx, st.Store, relativeOwner(n, other), backup.Erased{SeqNo: synod.SeqNo(upTo)})
+		return err != nil || found.Holder != "" || r.mayHide(ctx, other, st, found)
 	})
+}
+
+// relativeOwner selects the backups of another network, and tells how much of n's history each has.
+func relativeOwner(n, other model.Network) backup.Owner {
+	return backup.Owner{
+		Network: other.ID.ResourceID(),
+		Named:   func(name string) bool { return strings.EqualFold(model.ParseBackupName(name).Network, other.ID.Name) },
+		Shared: func(service string) (synod.SeqNo, bool) {
+			key := model.ServiceKey(service)
+			if !slices.Contains(other.Status.OwnServices(), key) {
+				return 0, false
+			}
+			return synod.SeqNo(sharedByKey(n, other, key)), true
+		},
+	}
+}
+
+// sharedByKey returns the last entry of n's ledger that a backup of another network has, if this key has signed it.
+func sharedByKey(n, other model.Network, key string) uint64 {
+	if n.Status.HasHad(key) {
+		return n.Status.SharedUpTo(key)
+	}
+	return min(sharedUpTo(n, other), other.Status.SharedUpTo(key))
 }
 
 // sharedUpTo returns the last entry that the ledgers of two networks both have.
@@ -189,12 +210,7 @@ func (r *Runner) relativeMayHave(ctx context.Context, n, other model.Network, ha
 	}
 	backups, err := r.backupsOf(ctx, other)
 	return err != nil || slices.ContainsFunc(backups, func(m *backup.Manifest) bool {
-		key := model.ServiceKey(m.Service)
-		same := min(shared, other.Status.SharedUpTo(key))
-		if n.Status.HasHad(key) {
-			same = n.Status.SharedUpTo(key)
-		}
-		return min(same, uint64(m.Erased.SeqNo)) < upTo
+		return min(sharedByKey(n, other, model.ServiceKey(m.Service)), uint64(m.Erased.SeqNo)) < upTo
 	})
 }
 

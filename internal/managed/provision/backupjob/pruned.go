@@ -28,31 +28,11 @@ const (
 // what the status has.
 func (r *Runner) readRetention(ctx context.Context, n model.Network) nodewire.Retention {
 	var state nodewire.NodeState
-	responded := r.askPrimary(ctx, n, "/node/state", &state)
+	responded := r.sourceOf(n).askService(ctx, "/node/state", &state)
 	if !responded || state.Retention == nil {
 		return retentionOf(n)
 	}
 	return *state.Retention
-}
-
-// askPrimary reads a resource of an open service, and reports whether it could.
-func (r *Runner) askPrimary(ctx context.Context, n model.Network, path string, into any) bool {
-	if n.IsAttached() {
-		return r.askFilesNode(ctx, n, path, into)
-	}
-	primary, ok := primaryOf(n)
-	if !ok || !isOpen(n) {
-		return false
-	}
-	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
-	defer cancel()
-	c, err := r.o.Operator.Dial(primary.Address, n.Status.ServiceCertificate)
-	if err != nil {
-		return false
-	}
-	defer c.Close()
-	_, err = c.Get(ctx, path, into)
-	return err == nil
 }
 
 func retentionOf(n model.Network) nodewire.Retention {
@@ -86,7 +66,7 @@ func (r *Runner) setRetention(ctx context.Context, n model.Network, about *backu
 	}
 	about.Origin = synod.SeqNo(n.Status.Retention.OrZero().Origin)
 	var network nodewire.Network
-	responded := r.askPrimary(ctx, n, "/node/network", &network)
+	responded := r.sourceOf(n).askService(ctx, "/node/network", &network)
 	if responded && network.CurrentServiceCreateTxID != nil {
 		about.Origin = network.CurrentServiceCreateTxID.SeqNo
 	}
@@ -168,7 +148,7 @@ func (r *Runner) copyRenewal(ctx context.Context, n model.Network) error {
 		about := r.describeBackup(n)
 		r.setRetention(ctx, n, &about, r.awaitPruning(ctx, n))
 		about.Continuous = true
-		about.Committed = synod.SeqNo(r.readCommit(ctx, n).seqno)
+		about.Committed = synod.SeqNo(r.sourceOf(n).readCommit(ctx).seqno)
 		about.Number = r.numbering(ctx, st, n.ID, next.name)
 		_, err = backup.Append(ctx, st, next.name, src, about)
 		if !errors.Is(err, nodefiles.ErrChanged) || try == changedTries {
