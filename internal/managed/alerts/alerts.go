@@ -102,6 +102,7 @@ type finding struct {
 	since        time.Time // when it began to hold, if that is known
 	severity     string
 	text         string
+	outage       string // describes the outage that has taken the fault's place, or is ""
 }
 
 // Check applies the rules to all networks, and notifies people of alerts that begin or end.
@@ -129,7 +130,7 @@ func (a *Alerts) Check(ctx context.Context, networks []model.Network, now time.T
 	}
 	for i := 0; i < len(a.state.Active); i++ {
 		if one := a.state.Active[i]; !seen[one.key()] { // the network was deleted
-			a.end(i, now)
+			a.end(i, now, "")
 			i, changed = i-1, true
 		}
 	}
@@ -151,6 +152,10 @@ func (a *Alerts) Check(ctx context.Context, networks []model.Network, now time.T
 func look(r telemetry.Rule, above float64, n model.Network, latest model.Measurements) finding {
 	if r.Condition != "" {
 		c := n.Condition(r.Condition)
+		if c.Reason == model.ReasonNotAvailable {
+			available := n.Condition(model.ConditionAvailable)
+			return finding{known: available.Reason != model.ReasonNoPrimary, outage: available.Message} // an election decides nothing
+		}
 		// A fault has not ended just because the nodes no longer respond.
 		unseen := c.Reason == model.ReasonNotSeen && n.Status.RunningState != model.RunningPaused
 		return finding{holds: c.NeedsAction(), known: c.NeedsAction() || !unseen, since: c.Since, severity: c.Severity, text: c.Message}
@@ -218,10 +223,10 @@ func (a *Alerts) follow(r telemetry.Rule, setting Setting, n model.Network, f fi
 		if a.holds[key].IsZero() { // after a restart
 			a.holds[key] = f.lastHeld(a.state.Active[i], now)
 		}
-		if !setting.Off && now.Sub(a.holds[key]).Abs() < clearAfter {
+		if !setting.Off && f.outage == "" && now.Sub(a.holds[key]).Abs() < clearAfter {
 			return false
 		}
-		a.end(i, now)
+		a.end(i, now, f.outage)
 		return true
 	}
 	a.holds[key] = now
@@ -248,15 +253,20 @@ func (a *Alerts) follow(r telemetry.Rule, setting Setting, n model.Network, f fi
 	return true
 }
 
-// end moves an alert to the past, and notifies people if they know of it.
-func (a *Alerts) end(i int, now time.Time) {
+// end moves an alert to the past, and notifies people if they know of it. If an outage has taken its place, the
+// end must not read as good news: the alert about that outage may come minutes later.
+func (a *Alerts) end(i int, now time.Time, outage string) {
 	one := a.state.Active[i]
 	one.EndedAt = now.UTC()
 	a.state.Active = slices.Delete(a.state.Active, i, i+1)
 	a.state.Past = append([]Alert{one}, a.state.Past[:min(len(a.state.Past), pastMax-1)]...)
 	delete(a.holds, one.key())
+	if outage != "" {
+		one.Title += ". It is worse now: " + one.Network + " is not available"
+		outage = " Now " + outage + "."
+	}
 	if one.Told {
-		a.send(one, notify.Ended, now)
+		a.send(one, notify.Ended, now, outage)
 	}
 }
 
@@ -267,13 +277,14 @@ func (a *Alerts) tell(_ context.Context, now time.Time) (changed bool) {
 		if one.Told || a.silenced(one, now) {
 			continue
 		}
-		one.Told = a.send(*one, notify.Began, now)
+		one.Told = a.send(*one, notify.Began, now, "")
 		changed = changed || one.Told
 	}
 	return changed
 }
 
-func (a *Alerts) send(one Alert, state string, now time.Time) bool {
+// send reports whether the notifier has taken the message. remark ends its text.
+func (a *Alerts) send(one Alert, state string, now time.Time, remark string) bool {
 	text := one.Text
 	if i := slices.IndexFunc(telemetry.Rules, func(r telemetry.Rule) bool { return r.Name == one.Rule }); i >= 0 && state == notify.Began {
 		advice := telemetry.Rules[i].Advice
@@ -296,7 +307,7 @@ func (a *Alerts) send(one Alert, state string, now time.Time) bool {
 	}
 	err := a.o.Notify(notify.Notification{
 		ID: one.notificationID(), State: state, Kind: notify.KindAlert,
-		At: now.UTC(), Severity: one.Severity, Network: one.Network, Title: one.Title, Text: text, Link: link,
+		At: now.UTC(), Severity: one.Severity, Network: one.Network, Title: one.Title, Text: text + remark, Link: link,
 	})
 	if err != nil && !errors.Is(err, notify.ErrNotStored) {
 		a.o.Log.Warn("failed to notify of an alert; retrying", "alert", one.Title, "err", err.Error())

@@ -236,3 +236,20 @@ func TestDiskAlertBeginsWhenFewDaysAreLeft(t *testing.T) {
 		}
 	}
 }
+
+func TestRiskThatBecomesAnOutageEndsAtOnceAndIsNoGoodNews(t *testing.T) {
+	s := start(t)
+	const atRisk, link = " Bank cannot survive the loss of one more node, machine or zone", " https://synod.example/portal/networks/Bank/incidents"
+	down := func(reason string) {
+		s.network.Status.Conditions = []model.Condition{
+			{Type: model.ConditionAvailable, Status: "False", Reason: reason, Severity: model.SeverityError, Since: s.now, Message: "writes fail"},
+			{Type: model.ConditionQuorumAtRisk, Status: "Unknown", Reason: model.ReasonNotAvailable},
+		}
+	}
+	s.network.Status.Conditions = []model.Condition{{Type: model.ConditionQuorumAtRisk, Status: "True", Severity: model.SeverityError, Since: s.now}}
+	s.pass(time.Hour, "began"+atRisk+link)
+	down(model.ReasonNoPrimary)
+	s.pass(20 * time.Second)
+	down(model.ReasonQuorumLost)
+	s.pass(10*time.Second, "ended"+atRisk+". It is worse now: Bank is not available"+link)
+}

@@ -16,7 +16,7 @@ func TestAlertFromTheFutureHasNoNegativeDuration(t *testing.T) {
 		return nil
 	}
 	now := time.Now()
-	a.send(Alert{BeganAt: now.Add(time.Hour), EndedAt: now}, notify.Ended, now)
+	a.send(Alert{BeganAt: now.Add(time.Hour), EndedAt: now}, notify.Ended, now, "")
 	if !strings.Contains(got, "unknown") {
 		t.Errorf("got %q, want an unknown duration", got)
 	}

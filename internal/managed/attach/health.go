@@ -71,7 +71,7 @@ func (s *sighting) health(status *model.Status, isProven bool, outage time.Durat
 	spare := working - (voters/2 + 1)
 	switch {
 	case view.PrimaryID == "" && outage < plan.SilentAfter:
-		return down("NoPrimary", "the nodes are electing a primary")
+		return down(model.ReasonNoPrimary, "the nodes are electing a primary")
 	case view.PrimaryID == "", !s.reached[0].leads() && !isProven:
 		return down(model.ReasonQuorumLost, "no primary has a majority of the nodes, so writes fail. The hosts have to start their nodes again")
 	case !s.reached[0].leads():
@@ -106,11 +106,10 @@ var serving = model.Condition{Type: model.ConditionAvailable, Status: "True", Re
 
 // down is health for a service that takes no writes. An alert that writes are at risk would no longer be true.
 func down(reason, message string) []model.Condition {
-	const superseded = "NotAvailable"
 	return []model.Condition{
 		{Type: model.ConditionAvailable, Status: "False", Reason: reason, Message: message},
-		{Type: model.ConditionQuorumAtRisk, Status: "Unknown", Reason: superseded},
-		{Type: model.ConditionDegraded, Status: "Unknown", Reason: superseded},
+		{Type: model.ConditionQuorumAtRisk, Status: "Unknown", Reason: model.ReasonNotAvailable},
+		{Type: model.ConditionDegraded, Status: "Unknown", Reason: model.ReasonNotAvailable},
 	}
 }
 

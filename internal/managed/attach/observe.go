@@ -52,10 +52,11 @@ func (f *follower) observe(ctx context.Context) {
 		f.findRecovery(ctx, &found[0])
 	}
 	status.RunningState = model.RunningUnknown
-	if serves && isProven {
+	history := historyProven(f.net, latest, serves)
+	if serves && history.Status == "True" {
 		status.RunningState = model.RunningActive
 	}
-	found = append(found, historyProven(f.net, latest, serves))
+	found = append(found, history)
 	f.setConditions(o, found)
 	status.AppURI = f.net.Desired.Attached.URLs[0]
 	status.ProvisioningState = model.StateSucceeded

@@ -42,6 +42,12 @@ func (n Network) HistoryInDoubt() bool {
 // ReasonNotProven is the reason of ConditionHistoryProven while a service serves, but does not prove its history.
 const ReasonNotProven = "NotProven"
 
+// ReasonNotAvailable is the reason of ConditionQuorumAtRisk and ConditionDegraded while an attached network takes no writes.
+const ReasonNotAvailable = "NotAvailable"
+
+// ReasonNoPrimary is the reason of ConditionAvailable during an election.
+const ReasonNoPrimary = "NoPrimary"
+
 // ErrNoFiles refuses what needs the ledger files of an attached network.
 var ErrNoFiles = &Error{
 	Code:    CodeOperationNotAllowed,

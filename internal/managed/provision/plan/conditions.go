@@ -219,7 +219,7 @@ func availability(d model.Desired, o Observed, living int) string {
 	case living*2 <= len(s.Voters):
 		return model.ReasonQuorumLost
 	case s.Primary == "":
-		return "NoPrimary"
+		return model.ReasonNoPrimary
 	case s.Status != tables.ServiceOpen:
 		return model.ReasonNotOpen(s.Status)
 	case !o.EndpointServes:
