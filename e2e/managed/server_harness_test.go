@@ -7,10 +7,8 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
-	"net"
 	"net/http"
 	"net/http/httptest"
-	"net/textproto"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -158,36 +156,5 @@ func (s *realServer) receiveWebhooks() (url string) {
 }
 
 func (s *realServer) receiveMail() (address string) {
-	l, err := (&net.ListenConfig{}).Listen(s.t.Context(), "tcp", "127.0.0.1:0")
-	testkit.NoError(s.t, err)
-	s.t.Cleanup(func() { testkit.NoError(s.t, l.Close()) })
-	go func() {
-		for conn, err := l.Accept(); err == nil; conn, err = l.Accept() {
-			s.serveSMTP(textproto.NewConn(conn))
-		}
-	}()
-	return l.Addr().String()
-}
-
-func (s *realServer) serveSMTP(c *textproto.Conn) {
-	defer c.Close()
-	const awaitsText = "354 go on"
-	for reply := "220 test"; c.PrintfLine("%s", reply) == nil; {
-		if reply == awaitsText {
-			lines, err := c.ReadDotLines()
-			s.receive("mail", fmt.Sprint(lines, err))
-			reply = "250 ok"
-			continue
-		}
-		switch line, err := c.ReadLine(); {
-		case err != nil:
-			return
-		case line == "DATA":
-			reply = awaitsText
-		case line == "QUIT":
-			reply = "221 bye"
-		default:
-			reply = "250 ok"
-		}
-	}
+	return harness.ReceiveMail(s.t, "127.0.0.1", func(message string) { s.receive("mail", strings.ReplaceAll(message, "\n", " ")) })
 }

@@ -6,14 +6,10 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"net"
-	"net/http"
-	"net/http/httptest"
 	"os"
 	"regexp"
 	"slices"
 	"strings"
-	"sync"
 	"testing"
 
 	"synod"
@@ -24,42 +20,28 @@ import (
 	"synod/internal/node/nodewire"
 )
 
+// serverPatience outlasts the shortest schedule of backups, and the time after which such a backup is overdue.
+const serverPatience = 2 * patience
+
 // TestPartiesAttachTheirServers has Alice and Bob attach their servers as the guide says, and then breaks the service.
 func TestPartiesAttachTheirServers(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	attached := []*machine{w.alice, w.bob}
-	settings := harness.CodeBlocks(harness.ReadText(t, testkit.Repo("docs/operate/seats.md")), "json")[0]
-	for _, m := range attached {
-		testkit.NoError(t, os.WriteFile(m.path("watch.json"), []byte(strings.ReplaceAll(settings, "alice", m.name)), 0o600))
-	}
-	w.found(func(commands []string) []string {
-		if !strings.Contains(commands[0], "carol_host") {
-			commands[0] = strings.Replace(commands[0], "--virtual", "--virtual --config watch.json", 1)
-		}
-		commands[0] = strings.Replace(commands[0], "--virtual", "--virtual --offer-after 1s", 1)
-		commands[2] = strings.Replace(commands[2], "--wait 20s", "--wait 2s", 1)
-		return commands
-	})
-	now := w.awaitVoters(w.machines)
+	now := w.foundForServers()
+	w.deploy()
+	commit := w.commit()
 	inbox := w.newInbox()
 	for _, m := range attached {
-		m.attach(inbox)
+		m.attach(inbox, "file:///run/home/offsite")
 	}
 
-	t.Log("both servers tell of a vote")
-	w.alice.try("synod proposal create --action set_recovery_threshold --arg recovery_threshold=3 --as alice --policy trust.json --url " + w.alice.url())
-	inbox.await(w.alice, "Vote: ")
-	inbox.await(w.bob, "Vote: ")
-
-	t.Log("backups have the open ledger file, and no request to a server changes the service")
-	commit := w.commit()
+	t.Log("scheduled backups have the open ledger file, and neither they nor a refused request change the service")
 	for _, m := range attached {
-		m.backUp(commit)
+		m.awaitOutput("synod backup list bank", fmt.Sprintf(`(?m) %d +\d+ +whole$`, commit))
+		m.awaitOutput("synod backup list bank", fmt.Sprintf(`(?m) %d +\d+ +continuous$`, commit))
 	}
-	w.bob.run("synod backup schedule bank --continuous")
-	w.bob.awaitOutput("synod backup list bank", "bank-live-")
-	for _, refused := range []string{"network update bank --node-count 5", "network nodes replace bank 0", "logs bank"} {
+	for _, refused := range []string{"network update bank --node-count 5", "network nodes replace bank 0", "backup test bank", "logs bank"} {
 		out, _ := w.bob.try("synod " + refused)
 		if !strings.Contains(out, "is attached") {
 			t.Errorf("%s: got %s, want a refusal", refused, out)
@@ -69,59 +51,105 @@ func TestPartiesAttachTheirServers(t *testing.T) {
 		t.Errorf("the ledger has grown from %d to %d", commit, w.commit())
 	}
 
+	t.Log("both servers tell of a vote")
+	w.alice.try("synod proposal create --action set_recovery_threshold --arg recovery_threshold=3 --as alice --policy trust.json --url " + w.alice.url())
+	inbox.await(w.alice, "bank: Vote: ")
+	inbox.await(w.bob, "bank: Vote: ")
+
 	t.Log("a lost node puts the quorum at risk, until its host joins without a disk")
+	w.bob.alertAtOnce("SynodQuorumAtRisk")
 	w.cutPower(w.carol)
 	w.bob.awaitOutput("synod network health bank", `QuorumAtRisk +True .*seat "carol"`)
+	inbox.await(w.bob, "bank: bank cannot survive the loss of one more node")
 	testkit.NoError(t, os.RemoveAll(w.carol.path("seat")))
 	w.carol.boot()
 	now = w.awaitVoters(w.machines, now["carol"])
 	w.bob.awaitOutput("synod network health bank", `QuorumAtRisk +False`)
 
-	t.Log("both servers follow the keepers' recovery")
+	t.Log("a server tells of the lost quorum, and both follow the keepers' recovery")
 	w.carol.awaitOutput("cat seat/seat.json", `"voted": true`)
+	w.bob.alertAtOnce("SynodNetworkUnavailable")
 	w.cutPower(w.alice, w.carol)
 	w.bob.awaitOutput("synod network health bank", `(?s)Available +False.*QuorumAtRisk +Unknown`)
 	w.bob.awaitOutput("synod network recover bank", "is attached")
+	inbox.await(w.bob, "bank: bank is not available to clients")
 	w.alice.boot()
 	w.carol.boot()
-	w.awaitVoters(w.machines, now.all()...)
+	now = w.awaitVoters(w.machines, now.all()...)
 	for _, m := range attached {
 		inbox.await(m, "the service has a new key")
 		m.awaitOutput("synod network health bank", `(?s)Available +True.*Degraded +False.*HistoryProven +True`)
 	}
-	w.bob.awaitOutput(`curl -sS --cacert synod-server/ca.pem -H "Authorization: Bearer $(cat synod-server/token)" https://127.0.0.1:8400/metrics`,
-		`(?s)(synod_node_up\{[^}]*\} 1\n){3}`)
+	w.bob.awaitOutput(`curl -sS --cacert synod-server/ca.pem -H "Authorization: Bearer $(cat synod-server/token)" https://127.0.0.1:8400/metrics`, `(?s)(synod_node_up\{[^}]*\} 1\n){3}`)
 
-	t.Log("an old backup restores the seats, which a server notices, and which costs no backup")
+	t.Log("a fetched backup restores the seats, with a write from the open ledger file")
+	w.note("kept")
 	old := w.alice.backUp(w.commit())
-	w.deploy()
-	kept := w.bob.backUp(w.commit())
-	w.restore(old)
+	w.note("lost")
+	newer := w.bob.backUp(w.commit())
+	w.restore(old, now)
+	w.wantNotes("kept")
+
+	t.Log("a server notices that, and then neither makes nor deletes a backup")
 	w.bob.awaitOutput("synod network health bank", `HistoryProven +False .*HistoryLost`)
+	w.bob.awaitOutput("synod backup create bank", "does not prove its history")
 
 	t.Log("a deletion only forgets")
 	w.bob.run("synod network delete bank --yes")
-	w.bob.awaitOutput("synod backup list", kept)
-	w.alice.run("curl -fsk " + w.alice.url() + "/node/network")
+	w.bob.awaitOutput("synod backup list --in store:offsite", newer)
+	w.wantNotes("kept")
 }
 
-// attach starts the party's server, and types the guide's commands with the party's own address.
-func (m *machine) attach(inbox *inbox) {
+// foundForServers founds the service, and gives Alice's and Bob's nodes the guide's interface for files.
+func (w *world) foundForServers() nodes {
+	w.t.Helper()
+	settings := harness.CodeBlocks(harness.ReadText(w.t, testkit.Repo("docs/operate/seats.md")), "json")[0]
+	for _, m := range []*machine{w.alice, w.bob} {
+		testkit.NoError(w.t, os.WriteFile(m.path("watch.json"), []byte(strings.ReplaceAll(settings, "alice", m.name)), 0o600))
+	}
+	w.found(func(commands []string) []string {
+		if !strings.Contains(commands[0], "carol_host") {
+			commands[0] = strings.Replace(commands[0], "--virtual", "--virtual --config watch.json", 1)
+		}
+		commands[0] = strings.Replace(commands[0], "--virtual", "--virtual --offer-after 1s", 1)
+		commands[2] = strings.Replace(commands[2], "--wait 20s", "--wait 2s", 1)
+		return commands
+	})
+	return w.awaitVoters(w.machines)
+}
+
+var confirmCommand = regexp.MustCompile(`synod network notifications confirm .*`)
+
+// attach starts the party's server with a store for backups, and types the guide's commands with the party's own address.
+func (m *machine) attach(inbox *inbox, store string) {
 	m.w.t.Helper()
-	config := fmt.Sprintf(`{"notifications": {"webhooks": [{"url": "%s/%s", "secret": "whsec_%s"}]}}`, inbox.url, m.name, strings.Repeat("QUJD", 10))
+	config := fmt.Sprintf(`{"backup": {"stores": {"offsite": %q}}, "notifications": {"email": {"server": %q, "from": "synod@example.com", "security": "none"},
+		"webhooks": [{"url": "%s/%s", "secret": "whsec_%s"}]}}`, store, inbox.mailServer, inbox.url, m.name, strings.Repeat("QUJD", 10))
 	testkit.NoError(m.w.t, os.WriteFile(m.path("server.json"), []byte(config), 0o600))
 	m.services = append(m.services, "synod server --config server.json --listen 127.0.0.1:8400 >> server.log 2>&1 &")
 	m.run(m.services[len(m.services)-1])
 	m.awaitOutput("cat server.log", "Ctrl-C")
 	commands := strings.Split(strings.ReplaceAll(m.guide("network attach"), m.w.alice.url(), m.url()), "\n")
 	m.run(commands[0])
-	m.awaitOutput(commands[1]+" && echo all is well", "all is well")
+	m.run(commands[1])
+	m.awaitOutput("synod network health bank", `HistoryProven +True`)
+	confirm := confirmCommand.FindString(m.run(commands[2]))
+	m.run(strings.Replace(confirm, "CODE", inbox.code(m), 1))
+	m.awaitOutput(commands[3]+" && echo all is well", "all is well")
+}
+
+// alertAtOnce changes the duration of a rule, as the portal's page of alerts does.
+func (m *machine) alertAtOnce(rule string) {
+	m.w.t.Helper()
+	const curl = `curl -sS --fail-with-body --cacert synod-server/ca.pem -b cookies -c cookies -H 'Origin: https://127.0.0.1:8400' https://127.0.0.1:8400/portal/v1`
+	m.run(curl + `/session --json "{\"token\": \"$(cat synod-server/token)\"}"`)
+	m.run(curl + fmt.Sprintf(`/alerts/rules -X PUT --json '{"rule": %q, "forSeconds": 0}'`, rule))
 }
 
 // awaitOutput repeats a command until its output matches.
 func (m *machine) awaitOutput(command, pattern string) {
 	m.w.t.Helper()
-	testkit.Retry(m.w.t, patience, func() error {
+	testkit.Retry(m.w.t, serverPatience, func() error {
 		out, _ := m.try(command)
 		if !regexp.MustCompile(pattern).MatchString(out) {
 			return fmt.Errorf("%s: %s: got %s\nwant %s. The server's log:\n%s", m.name, command, out, pattern, harness.Tail(m.read("server.log"), 20))
@@ -130,7 +158,7 @@ func (m *machine) awaitOutput(command, pattern string) {
 	})
 }
 
-// backUp makes a backup that has to reach an entry, fetches and verifies it without the server, and returns its name.
+// backUp makes a backup that has to reach an entry, and returns its name.
 func (m *machine) backUp(commit synod.SeqNo) string {
 	m.w.t.Helper()
 	var made model.MessageResult
@@ -138,9 +166,7 @@ func (m *machine) backUp(commit synod.SeqNo) string {
 	if made.Backup.Seqno < uint64(commit) {
 		m.w.t.Errorf("%s's backup ends at %d, want %d", m.name, made.Backup.Seqno, commit)
 	}
-	name := made.Backup.Share
-	m.run(fmt.Sprintf("synod backup verify file://$PWD/synod-server/backups %s --policy trust.json --successions %s --to %[1]s", name, m.url()))
-	return name
+	return made.Backup.Share
 }
 
 // commit returns the last transaction, once all nodes have committed it.
@@ -167,74 +193,31 @@ func (w *world) commit() (last synod.SeqNo) {
 	return last
 }
 
-var confirmation = regexp.MustCompile(`--accept-(loss|changes)[ =][0-9a-f]+`)
-
-// restore follows the reference with a backup of Alice's. The keepers stay off.
-func (w *world) restore(backup string) {
+// restore types the reference's commands for a backup of Alice's, each once. It waits for all seats and keepers.
+func (w *world) restore(backup string, before nodes) {
 	w.t.Helper()
 	blocks := harness.CodeBlocks(harness.ReadText(w.t, testkit.Repo("docs/reference/seats.md")), "sh")
-	i := slices.IndexFunc(blocks, func(block string) bool { return strings.Contains(block, "--restore") })
-	commands := strings.Split(strings.NewReplacer("/srv/backups BACKUP", "$PWD/synod-server/backups "+backup, "--virtual", "--virtual --offer-after 1s").Replace(blocks[i]), "\n")
-	w.cutPower(w.machines...)
-	w.alice.run("mv seat old && " + strings.Replace(commands[0], "trust.json", "old/trust.json", 1))
-	w.alice.services = commands[1:2]
-	w.alice.bootAndOffer()
-	w.bob.connect()
-	w.bob.run(w.bob.services[2])
-	w.carol.connect()
-	w.bob.awaitOutput("synod network health bank", "Each runs: synod recovery approve")
-	flags := map[*machine]string{}
-	testkit.Retry(w.t, patience, func() (err error) {
-		for _, m := range w.machines {
-			approve := strings.NewReplacer("alice", m.name, "192.0.2.", w.subnet).Replace(strings.TrimSpace(blocks[i+1]))
-			out, code := m.try(approve + " --no-wait " + flags[m])
-			for _, flag := range confirmation.FindAllString(out, -1) {
-				flags[m] += " " + flag
-			}
-			if code != 0 {
-				err = fmt.Errorf("%s: %s", m.name, out)
-			}
-		}
-		return err
-	})
-	for _, m := range []*machine{w.bob, w.carol} {
-		offset := len(m.read("seat.log"))
-		m.run(m.services[0])
-		m.awaitLog(offset, "It is set aside in")
+	i := slices.IndexFunc(blocks, func(block string) bool { return strings.Contains(block, "backup fetch") })
+	commands := strings.Split(strings.TrimSpace(blocks[i])+"\n"+strings.TrimSpace(blocks[i+1]), "\n")
+	if len(commands) != 3 {
+		w.t.Fatalf("the reference has the commands %q, want three", commands)
 	}
-}
-
-// inbox receives the notifications of all servers.
-type inbox struct {
-	t   *testing.T
-	url string
-
-	mu     sync.Mutex
-	titles map[string]string // by the path of the party, one a line
-}
-
-func (w *world) newInbox() *inbox {
-	in := &inbox{t: w.t, titles: map[string]string{}}
-	server := httptest.NewUnstartedServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
-		var note struct{ Title string }
-		_ = json.NewDecoder(r.Body).Decode(&note) // an empty title is never awaited
-		in.mu.Lock()
-		defer in.mu.Unlock()
-		in.titles[r.URL.Path] += note.Title + "\n"
-	}))
-	testkit.NoError(w.t, server.Listener.Close())
-	server.Listener = testkit.Must(net.Listen("tcp", w.subnet+"254:0"))
-	server.Start()
-	w.t.Cleanup(server.Close)
-	in.url = server.URL
-	return in
-}
-
-func (in *inbox) await(m *machine, title string) {
-	in.t.Helper()
-	testkit.Eventually(in.t, patience, fmt.Sprintf("%q from %s's server", title, m.name), func() bool {
-		in.mu.Lock()
-		defer in.mu.Unlock()
-		return strings.Contains(in.titles["/"+m.name], title)
+	commit := w.commit()
+	for _, m := range w.machines { // so each keeper has seen what is lost
+		m.awaitOutput("cat keeper/state.json", fmt.Sprintf(`"\d+\.%d"`, commit))
+	}
+	offset := len(w.alice.read("seat.log"))
+	w.alice.run(strings.Replace(commands[0], "BACKUP", backup, 1))
+	w.alice.awaitLog(offset, "offering the backup")
+	w.runOnAll(func(m *machine) string {
+		return strings.NewReplacer("--as alice", "--as "+m.name, "192.0.2.", w.subnet).Replace(commands[1])
 	})
+	w.awaitVoters(w.machines, before.all()...)
+	for _, m := range w.machines {
+		m.awaitOutput("cat keeper.log", "the keeper is blocked: the keeper has raised an alert")
+		seen := len(m.read("keeper.log"))
+		m.run(commands[2])
+		m.awaitOutput(fmt.Sprintf("tail -c +%d keeper.log", seen+1), "the keeper is ready")
+		m.awaitOutput("ls seat/aside", "_entries_")
+	}
 }

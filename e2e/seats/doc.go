@@ -6,7 +6,6 @@
 // apart, at 10 Mbit/s, and cuts one off during a recovery, which needs access to /dev/net/tun.
 //
 // Reading order: guide_test.go (the life of the guide's service), faults_test.go (the second day), attach_test.go (the parties' servers),
-// world_test.go
-// (machines and network), service_test.go (what the tests ask and write).
+// bucket_test.go (their backups), inbox_test.go (their messages), world_test.go (machines and network), service_test.go (what the tests ask and write).
 // promised_test.go recovers the files of each release, and upgrade_test.go runs the binaries of the last two.
 package seats

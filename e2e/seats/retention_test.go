@@ -33,6 +33,21 @@ func (w *world) note(key string) (id synod.TxID) {
 	return id
 }
 
+func (w *world) wantNotes(want ...string) {
+	w.t.Helper()
+	var keys []string
+	testkit.Retry(w.t, patience, func() error {
+		return w.ask(func(ctx context.Context, cl *client.Client) error {
+			_, err := cl.Get(ctx, "/app/notes", &keys)
+			return err
+		})
+	})
+	slices.Sort(keys)
+	if !slices.Equal(keys, want) {
+		w.t.Fatalf("got the notes %q, want %q", keys, want)
+	}
+}
+
 // filesWith returns the ledger files on a machine's disk that have an entry.
 func (m *machine) filesWith(seqno synod.SeqNo) (files []string) {
 	// The node renames files meanwhile, and the caller asks again.
@@ -96,16 +111,7 @@ func TestSeatsOutlastRetention(t *testing.T) {
 			m.boot()
 		}
 		now = w.awaitVoters(w.machines, lost.all()...)
-		var keys []string
-		testkit.Retry(t, patience, func() error {
-			return w.ask(func(ctx context.Context, cl *client.Client) error {
-				_, err := cl.Get(ctx, "/app/notes", &keys)
-				return err
-			})
-		})
-		if slices.Sort(keys); !slices.Equal(keys, []string{"missed", "old"}) {
-			t.Fatalf("got the notes %q, want both", keys)
-		}
+		w.wantNotes("missed", "old")
 		w.cutPower(w.machines...)
 	}
 }

@@ -180,8 +180,7 @@ func (w *world) found(edit func(commands []string) []string) {
 			m.send(m.name+"_party.json", other)
 		}
 	}
-	results := make(chan string)
-	for _, m := range w.machines {
+	w.runOnAll(func(m *machine) string {
 		block := m.guide("bob_host")
 		if m == w.alice {
 			block = m.guide("--start")
@@ -192,8 +191,18 @@ func (w *world) found(edit func(commands []string) []string) {
 		}
 		commands = edit(commands)
 		m.services = slices.DeleteFunc(slices.Clone(commands), func(line string) bool { return !strings.HasSuffix(line, "&") })
+		return strings.Join(commands, "\n")
+	})
+}
+
+// runOnAll runs commands that wait for the other parties.
+func (w *world) runOnAll(scriptOf func(*machine) string) {
+	w.t.Helper()
+	results := make(chan string)
+	for _, m := range w.machines {
+		script := scriptOf(m)
 		go func() {
-			out, code := m.try(strings.Join(commands, "\n"))
+			out, code := m.try(script)
 			if code == 0 {
 				out = ""
 			}

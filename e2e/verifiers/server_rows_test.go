@@ -20,6 +20,7 @@ func serverRows() []row {
 		{name: "backup verify --to", kind: backupKind, run: backupFetch},
 		{name: "backup verify, of an archive", kind: backupKind, run: backupArchive, costly: true},
 		{name: backupByServer, kind: backupKind, run: backupVerifyByServer, keyless: serversKeys},
+		{name: "backup fetch", kind: backupKind, run: backupFetchByServer, keyless: serversKeys},
 		{name: "backup test", kind: backupKind, run: backupTest, keyless: serversKeys},
 		{name: "backup restore", kind: backupKind, run: backupRestore, keyless: serversKeys},
 		{name: "identity history", kind: historyKind, run: identityHistory, options: map[string]string{"--fingerprint": digest(nil)}},
@@ -82,6 +83,10 @@ func backupFetch(c *cell) {
 
 func backupVerifyByServer(c *cell) {
 	c.claimBackup(decode(c.once(c.withKey("backup", "verify", "bank", c.putBackup(c.store()), "-o", "json")...).stdout))
+}
+
+func backupFetchByServer(c *cell) {
+	c.claimBackup(decode(c.once("backup", "fetch", "bank", c.putBackup(c.store()), filepath.Join(c.dir, "fetched"), "-o", "json").stdout))
 }
 
 func backupTest(c *cell) {

@@ -31,10 +31,8 @@ type Config struct {
 	Host   Identity
 	// Founding is nil except on the host that starts a new service.
 	Founding *Founding
-	// Backup is a directory with the ledger and snapshots that a new Dir offers for a recovery, or "".
-	Backup  string
-	Machine Machine
-	Log     *slog.Logger
+	Machine  Machine
+	Log      *slog.Logger
 
 	// OfferAfter is how long a host without a node looks for a quorum before it offers its ledger.
 	OfferAfter time.Duration

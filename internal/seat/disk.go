@@ -198,15 +198,21 @@ func (d *disk) isNeeded(dir home) bool {
 	return dir == d.best.home || madeSigner
 }
 
+// homeAfter returns the name that follows those of the nodes' directories.
+func (h *host) homeAfter(homes []home) home {
+	next := home{number: 1}
+	if len(homes) > 0 {
+		next.number = homes[len(homes)-1].number + 1
+	}
+	next.dir = filepath.Join(h.Dir, nodesDir, strconv.Itoa(next.number))
+	return next
+}
+
 // newHome makes the directory of the next node, and lets fill put files of earlier nodes into it. It then removes
 // the directories of failed attempts, or a node that cannot start would fill the disk. A ledger with history of its
 // own stays until setAside has compared it with the service.
 func (h *host) newHome(d *disk, fill func(home) error) (home, error) {
-	next := home{number: 1}
-	if len(d.homes) > 0 {
-		next.number = d.homes[len(d.homes)-1].number + 1
-	}
-	next.dir = filepath.Join(h.Dir, nodesDir, strconv.Itoa(next.number))
+	next := h.homeAfter(d.homes)
 	for _, name := range []string{LedgerDir, SnapshotsDir} {
 		err := h.makeDir(next, name)
 		if err != nil {

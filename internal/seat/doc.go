@@ -11,7 +11,7 @@
 //   - A new node gets hard links, so the ledger of the one before stays as it is until the new one votes.
 //   - A ledger is deleted only if the service or another directory has each of its commits.
 //   - A node that may vote is stopped only if it has left consensus, members have signed a successor of its
-//     service, or other hosts have given the service up. A node never returns, so a partition must not end it.
+//     service, other hosts have given the service up, or people restore a backup. A node never returns, so a partition must not end it.
 //   - Only a directory whose node has voted offers a ledger. Keepers count offers as proof that no commit is
 //     missing, and a new disk would prove nothing. The exception is a backup that people have chosen to restore.
 //

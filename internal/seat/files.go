@@ -47,6 +47,15 @@ func (h *host) moveAside(dir home, name string) error {
 	return errors.Join(wholefile.SyncDir(filepath.Join(h.Dir, asideDir)), wholefile.SyncDir(filepath.Dir(dir.dir)))
 }
 
+// moveBackup gives restoreDir the name of a node's directory.
+func (h *host) moveBackup(to home) error {
+	err := h.inside(to, func(root *os.Root, home string) error { return root.Rename(restoreDir, home) })
+	if err != nil {
+		return err
+	}
+	return errors.Join(wholefile.SyncDir(filepath.Dir(to.dir)), wholefile.SyncDir(h.Dir))
+}
+
 // inside gives change the name of a node's directory, in a root that no link leads out of.
 func (h *host) inside(dir home, change func(root *os.Root, home string) error) error {
 	root, err := os.OpenRoot(h.Dir + "/.") // with the dot, a FIFO in its place is an error

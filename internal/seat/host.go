@@ -45,6 +45,8 @@ type host struct {
 	restart   time.Duration  // the pause after the last node that ended by itself; zero once a node has voted
 	failures  map[string]int // by code: nodes that have failed before they voted
 	said      string         // the last line of say
+
+	refusedBackup *string // the last listBackup that could not be offered; nil if there is none
 }
 
 // outcome is the result of a round.
@@ -68,10 +70,6 @@ func Run(ctx context.Context, cfg Config) error {
 	defer lock.Close() //nolint:errcheck // it is empty
 	h := &host{Config: cfg, failures: map[string]int{}}
 	err = h.load()
-	if err != nil {
-		return err
-	}
-	err = h.takeBackup(h.withProgress(ctx))
 	if err != nil {
 		return err
 	}
@@ -119,6 +117,10 @@ func (h *host) round(ctx context.Context) (outcome, error) {
 	}
 	found := h.survey(ctx)
 	defer found.close()
+	out, isBusy, err := h.restore(ctx, found)
+	if isBusy {
+		return out, err
+	}
 	if found.serving == nil {
 		return h.whileLost(ctx, found)
 	}

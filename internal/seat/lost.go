@@ -41,7 +41,7 @@ func (h *host) whileLost(ctx context.Context, found *survey) (outcome, error) {
 	if time.Since(h.lostSince) < h.OfferAfter {
 		return lost("looking for a node with a quorum"), nil
 	}
-	if !h.state.Voted && !h.state.Restoring {
+	if !h.state.Voted {
 		return lost("no node has a quorum, and this host has no ledger to offer: %v", found.failure), nil
 	}
 	return h.recover(ctx)
@@ -157,18 +157,26 @@ func (h *host) recover(ctx context.Context) (outcome, error) {
 	if err != nil {
 		return outcome{}, fmt.Errorf("take over the ledger: %w", err)
 	}
+	err = h.startRecovery(dir, previous)
+	return busy("no node has a quorum: started a recovery from this host's ledger, which ends at %s", d.best.last), err
+}
+
+// startRecovery starts a node on the files in a directory. previous is the certificate of the key that has signed them.
+func (h *host) startRecovery(dir home, previous []byte) error {
 	command := map[string]any{"type": "Recover", "recover": map[string]any{
 		"previous_service_identity_file":            previousCertificateFile,
 		"initial_service_certificate_validity_days": cmp.Or(h.state.ServiceDays, tables.DefaultServiceCertDays),
 	}}
-	err = h.startNode(dir, command, map[string][]byte{previousCertificateFile: previous})
-	return busy("no node has a quorum: started a recovery from this host's ledger, which ends at %s", d.best.last), err
+	return h.startNode(dir, command, map[string][]byte{previousCertificateFile: previous})
 }
 
 // offer gives the recovering node the seat, without which it cannot open, and then vouches for it.
 func (h *host) offer(ctx context.Context) (outcome, error) {
 	id, key := h.node.home.nodeID(), h.node.serviceKey()
 	offered := lost("offering this host's ledger as the recovery %s: keepers or members decide", words.ShortID(key))
+	if h.node.backup != "" {
+		offered = lost("offering the backup as the recovery %s: members decide", words.ShortID(key))
+	}
 	if h.node.vouched {
 		return offered, nil
 	}

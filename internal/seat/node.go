@@ -24,6 +24,7 @@ type node struct {
 	code    string
 	started time.Time
 	target  string // the URL through which it joins; "" for a node that has started or recovered a service
+	backup  string // the listBackup that it recovers, until members have signed its key; otherwise ""
 
 	strandedSince time.Time // zero while the target responds
 

@@ -4,62 +4,141 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
+	"os"
+	"path/filepath"
 
 	"synod/client"
-	"synod/internal/base/hint"
+	"synod/internal/member/records"
 	"synod/internal/member/seats"
 	"synod/internal/store/takeover"
-	"synod/internal/store/wholefile"
 )
 
-// takeBackup makes Config.Backup the first node's directory. A directory that has begun with that backup stays as
-// it is, so that the host can be restarted with the same flags.
-func (h *host) takeBackup(ctx context.Context) error {
-	if h.Backup == "" {
-		return nil
+// People restore a backup by putting it into restoreDir. While it is there, the host offers it in place of its own
+// ledger, even if the service has a quorum. That changes nothing for the other hosts until members have signed the new
+// key. The host's own ledger stays among the nodes' directories, so that people can change their minds.
+
+func (h *host) backup() home { return home{dir: filepath.Join(h.Dir, restoreDir)} }
+
+// listBackup describes the backup's files, so that a change of them shows. It returns "" if there is no backup.
+func (h *host) listBackup() (list string) {
+	for _, name := range []string{LedgerDir, SnapshotsDir} {
+		entries, _ := os.ReadDir(h.backup().path(name)) // usually there is no such directory
+		for _, e := range entries {
+			info, err := e.Info()
+			if err == nil {
+				list += fmt.Sprintln(e.Name(), info.Size())
+			}
+		}
 	}
-	if h.Backup == h.state.Backup {
-		h.say(ctx, slog.LevelInfo, "the data directory has already begun with "+h.Backup+", which is not read again")
-		return nil
+	return list
+}
+
+// restore takes the next step of a restore. isBusy is false if the round goes on as always.
+func (h *host) restore(ctx context.Context, found *survey) (out outcome, isBusy bool, err error) {
+	offered := ""
+	if h.node != nil {
+		offered = h.node.backup
 	}
+	if offered != "" && found.serving != nil && found.serving.key == h.node.serviceKey() {
+		err = h.endRestore()
+		return outcome{}, err != nil, err
+	}
+	list := h.listBackup()
+	if offered != "" && offered == list {
+		out, err = h.offer(ctx)
+		return out, true, err
+	}
+	if offered != "" {
+		h.stopNode("the backup in " + h.backup().dir + " is gone or has changed")
+	}
+	certificate := h.checkBackup(ctx, list)
+	if certificate == "" {
+		return outcome{}, false, nil
+	}
+	out, err = h.startRestore(ctx, list, certificate)
+	return out, true, err
+}
+
+// checkBackup returns the certificate of the backup's key, or "". Files that are no backup must not cost the seat its node.
+func (h *host) checkBackup(ctx context.Context, list string) string {
+	_, err := os.Lstat(h.backup().dir)
+	if err != nil {
+		h.refusedBackup = nil
+		return ""
+	}
+	if h.refusedBackup != nil && *h.refusedBackup == list {
+		return ""
+	}
+	certificate, err := h.certificateOfBackup(h.backup())
+	if err != nil {
+		h.refusedBackup = &list
+		h.say(ctx, slog.LevelWarn, "the backup is not offered: "+err.Error())
+	}
+	return certificate
+}
+
+func (h *host) startRestore(ctx context.Context, list, certificate string) (outcome, error) {
+	// If people give the restore up, readDisk may take the recovered backup for the newest ledger.
+	h.state.Voted = false
+	err := h.save()
+	if err != nil {
+		return outcome{}, err
+	}
+	backup := h.backup()
+	h.stopNode("the host offers the backup in " + backup.dir)
 	d, err := h.readDisk()
 	if err != nil {
-		return err
+		return outcome{}, err
 	}
-	if len(d.homes) > 0 {
-		return hint.Add(fmt.Errorf("%s has a ledger, which a restore does not replace", h.Dir), "move that directory away, and keep it until the restored service is open")
-	}
-	from := home{dir: h.Backup}
-	certificate, err := h.certificateOfBackup(from)
-	if err != nil {
-		return err
-	}
-	_, err = h.newHome(d, func(dir home) error {
-		err := takeover.Chunks(ctx, dir.path(LedgerDir), from.path(LedgerDir))
+	dir, err := h.newHome(d, func(dir home) error {
+		err := takeover.Chunks(ctx, dir.path(LedgerDir), backup.path(LedgerDir))
 		if err != nil {
 			return err
 		}
-		err = takeover.NewerSnapshot(ctx, dir.path(SnapshotsDir), dir.path(LedgerDir), certificate, []string{from.path(SnapshotsDir)})
-		if err != nil {
-			return err
-		}
-		return wholefile.Write(dir.path(ServiceCertificateFile), []byte(certificate), 0o600)
+		return takeover.NewerSnapshot(ctx, dir.path(SnapshotsDir), dir.path(LedgerDir), certificate, []string{backup.path(SnapshotsDir)})
 	})
 	if err != nil {
-		return fmt.Errorf("take over the backup: %w", err)
+		return outcome{}, fmt.Errorf("take over the backup: %w", err)
 	}
-	h.state.Backup, h.state.Restoring = h.Backup, true
-	return h.save()
+	err = h.startRecovery(dir, []byte(certificate))
+	if err != nil {
+		return outcome{}, err
+	}
+	h.node.backup = list
+	return busy("started a recovery from the backup. To give the restore up, remove %s", backup.dir), nil
+}
+
+// endRestore treats the backup as the directory of an earlier node. So it is deleted only if the service has all of it.
+func (h *host) endRestore() error {
+	homes, err := h.homes()
+	if err != nil {
+		return err
+	}
+	err = h.moveBackup(h.homeAfter(homes))
+	if err != nil {
+		return fmt.Errorf("the backup is restored, but cannot be moved away: %w", err)
+	}
+	h.node.backup = ""
+	return nil
+}
+
+// trustRestored replaces the host's copy of the trust file, which requires a transaction that members have dropped.
+// The host has renewed that copy by itself, so it must not bind the members.
+func (h *host) trustRestored(ctx context.Context, service *peer) error {
+	ctx, cancel := untilSilent(ctx, stepTimeout)
+	defer cancel()
+	policy, err := records.TrustFileAfterLoss(ctx, service.Client, h.trust)
+	if err != nil {
+		return fmt.Errorf("write a trust file for the restored service: %w", err)
+	}
+	return h.saveTrust(policy)
 }
 
 // certificateOfBackup returns the certificate of the key that has signed a backup's end.
 func (h *host) certificateOfBackup(backup home) (string, error) {
-	if h.trust == nil {
-		return "", hint.Add(fmt.Errorf("restore %s: the trust file is missing", backup.dir), "pass the service's trust file with --policy")
-	}
 	signer := takeover.LastSigner(backup.path(LedgerDir))
 	if signer == "" {
-		return "", hint.Add(fmt.Errorf("%s has no signed ledger", backup.path(LedgerDir)), "pass the directory that synod backup verify --to has made")
+		return "", fmt.Errorf("%s has no signed ledger: remove %s, and make it with synod backup fetch", backup.path(LedgerDir), backup.dir)
 	}
 	isSigner := func(certificate string) bool {
 		key, err := client.ServiceIDOf([]byte(certificate))
@@ -73,7 +152,7 @@ func (h *host) certificateOfBackup(backup home) (string, error) {
 		certificate = takeover.LastCertificate(backup.path(LedgerDir))
 	}
 	if !isSigner(certificate) {
-		return "", hint.Add(fmt.Errorf("neither %s nor the trust file has the certificate of the backup's key %s", backup.dir, signer), "pass a trust file that names this key")
+		return "", fmt.Errorf("neither the backup nor the trust file has the certificate of the backup's key %s: save it as %s, and restart the host", signer, backup.path(ServiceCertificateFile))
 	}
 	return certificate, nil
 }
@@ -97,12 +176,4 @@ func (h *host) learnSeat(ctx context.Context, own *client.Client) (outcome, erro
 	h.state.Seat, h.state.Seats = seat.Name, all
 	h.stopNode("it was started without the name of its seat")
 	return busy("the backup gives this host the seat %s", seat.Name), h.save()
-}
-
-// endRestore gives up the backup, because a service has a quorum. The caller saves the state.
-func (h *host) endRestore(ctx context.Context, service *peer) {
-	if h.state.Restoring && (h.node == nil || h.node.serviceKey() != service.key) {
-		h.say(ctx, slog.LevelWarn, "the backup is not offered, because the service has a quorum. For a restore, all hosts stop first")
-	}
-	h.state.Restoring = false
 }

@@ -16,8 +16,13 @@ import (
 
 // whileServing is the rest of a round in which the service has a quorum.
 func (h *host) whileServing(ctx context.Context, service *peer) (outcome, error) {
+	if service.lacksFloor {
+		err := h.trustRestored(ctx, service)
+		if err != nil {
+			return outcome{}, err
+		}
+	}
 	h.follow(service)
-	h.endRestore(ctx, service)
 	view, err := h.observe(ctx, service.Client)
 	if err != nil {
 		return outcome{}, err

@@ -24,11 +24,12 @@ import (
 
 // Names in Config.Dir.
 const (
-	stateFile = "seat.json"
-	trustFile = "trust.json"
-	lockFile  = "lock"
-	nodesDir  = "nodes"
-	asideDir  = "aside"
+	stateFile  = "seat.json"
+	trustFile  = "trust.json"
+	lockFile   = "lock"
+	nodesDir   = "nodes"
+	asideDir   = "aside"
+	restoreDir = "restore"
 )
 
 const stateVersion = 1
@@ -46,9 +47,6 @@ type state struct {
 	Seats []seats.Seat `json:"seats,omitempty"`
 	// Voted says that the last node which has voted in this seat had its files here.
 	Voted bool `json:"voted,omitempty"`
-	// Backup is the Config.Backup with which this directory has begun. It is offered while Restoring.
-	Backup    string `json:"backup,omitempty"`
-	Restoring bool   `json:"restoring,omitempty"`
 	// Allowed has the binaries that may join as virtual nodes.
 	Allowed []string `json:"allowed_code,omitempty"`
 	// NodeDays and ServiceDays are the longest validities of certificates that members allow.

@@ -14,6 +14,7 @@ import (
 	memberstate "synod/internal/member/state"
 	"synod/internal/node/nodewire"
 	"synod/internal/store/tables"
+	"synod/internal/trust/succession"
 )
 
 const (
@@ -33,6 +34,7 @@ type peer struct {
 	*client.Client // accepts only key
 	key            string
 	replaces       []string // the keys whose succession members have signed, if key follows from the trust file
+	lacksFloor     bool     // members have signed key, although its history lacks the floor of the trust file
 	tooOld         error    // the refusal of a node that has a quorum, but runs a release that is too old
 }
 
@@ -174,6 +176,10 @@ func (h *host) checkSucceeds(ctx context.Context, p *peer) error {
 		return err
 	}
 	key, err := chain.Key(p.key)
+	if errors.As(err, new(*succession.FloorError)) {
+		p.replaces, p.lacksFloor = []string{h.state.Service}, true
+		return nil
+	}
 	if err != nil {
 		return err
 	}

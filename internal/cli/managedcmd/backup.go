@@ -19,7 +19,7 @@ import (
 // NewBackup makes the command synod backup.
 func NewBackup(env *command.Env) *cobra.Command {
 	return command.NewGroup("backup", "Backups of networks: create, schedule, list, verify, test, restore",
-		newBackupCreate(env), newBackupList(env), newBackupShow(env), newBackupSchedule(env), newBackupRestore(env), newBackupTest(env), newBackupVerify(env), newBackupDelete(env))
+		newBackupCreate(env), newBackupList(env), newBackupShow(env), newBackupSchedule(env), newBackupRestore(env), newBackupTest(env), newBackupVerify(env), newBackupFetch(env), newBackupDelete(env))
 }
 
 // storeHelp explains addresses of backup stores.

@@ -18,6 +18,9 @@ If the service loses its quorum, the command offers your ledger for a recovery,
 and keepers or members decide. It logs failures and tries again, so it exits only
 at a signal, or if its flags or files are wrong.
 
+While --dir has a backup in its subdirectory restore (synod backup fetch), the
+command offers that backup instead of keeping the seat filled, and members decide.
+
 With --virtual, it moves to a new binary at the path of --node as soon as members
 have allowed that, and all other seats vote. Until then, it runs its own copy of
 the old one.
@@ -32,7 +35,7 @@ other file. The host's key must then be unencrypted, and can name no key helper.
 // running has the flags of synod seat run.
 type running struct {
 	env                         *command.Env
-	as, policy, dir, restore    string
+	as, policy, dir             string
 	address, nodesAddress, bind string
 	urls                        []string
 	binary, settings, logLevel  string
@@ -61,7 +64,6 @@ func newRun(env *command.Env) *cobra.Command {
 	f.StringVar(&r.logLevel, "log-level", "fail", "of the node: trace, debug, info, fail or fatal")
 	f.BoolVar(&r.virtual, "virtual", false, "run the node without a TEE; otherwise it refuses to start without one")
 	f.BoolVar(&r.start, "start", false, "start a new service of the parties whose files are the arguments")
-	f.StringVar(&r.restore, "restore", "", "offer the backup in this `directory`, from synod backup verify --to, for a recovery; --dir must be new")
 	f.DurationVar(&r.offerAfter, "offer-after", seat.DefaultOfferAfter, "without a node, offer the ledger after this time without a quorum")
 	f.DurationVar(&r.giveUpAfter, "give-up-after", seat.DefaultGiveUpAfter, "stop a node that has had no quorum for this time, if another host offers its ledger")
 	c.RunE = func(cmd *cobra.Command, files []string) error {

@@ -34,7 +34,6 @@ func (r *running) run(cmd *cobra.Command, files []string) error {
 	}
 	cfg := seat.Config{
 		TrustFile:  func() ([]byte, error) { return r.read(r.policy) },
-		Backup:     r.restore,
 		OfferAfter: r.offerAfter, GiveUpAfter: r.giveUpAfter,
 		Log: slog.New(logfmt.New(r.env.Stdout, logfmt.Options{})),
 	}

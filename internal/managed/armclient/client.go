@@ -168,7 +168,8 @@ type Call struct {
 
 	Method, Path string
 	In           any
-	Token        string // replaces that of the client
+	Token        string    // replaces that of the client
+	Download     io.Writer // if set, gets the body of a successful response, of any size
 }
 
 // Do sends a request and decodes the body of a successful response into out, unless out is nil or the
@@ -251,6 +252,10 @@ func (c *Client) send(ctx context.Context, call Call, out any) (*Response, error
 	warning := resp.Header.Get(api.HeaderWarning)
 	if warning != "" && c.cfg.Warn != nil {
 		c.warned.Do(func() { c.cfg.Warn(warning) })
+	}
+	if call.Download != nil && resp.StatusCode == http.StatusOK {
+		_, err = io.Copy(call.Download, resp.Body)
+		return &Response{Status: resp.StatusCode, TLS: resp.TLS}, err
 	}
 	text, err := io.ReadAll(io.LimitReader(resp.Body, responseMax+1))
 	if err != nil {

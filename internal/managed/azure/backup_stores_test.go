@@ -2,6 +2,7 @@ package azure
 
 import (
 	"context"
+	"io"
 	"slices"
 	"strings"
 	"testing"
@@ -29,6 +30,26 @@ func (f *recordedFiles) VerifyBackup(_ context.Context, b model.BackupRecord, _ 
 func (f *recordedFiles) DeleteBackup(_ context.Context, b model.BackupRecord) error {
 	f.calls = append(f.calls, "delete "+b.Target)
 	return nil
+}
+
+func (f *recordedFiles) WriteBackup(_ context.Context, _ model.BackupRecord, archive io.Writer) error {
+	_, err := io.WriteString(archive, "the files")
+	return err
+}
+
+func TestOnlyMembersAndOwnersOfTheNetworkGetABackupsArchive(t *testing.T) {
+	b := newRestoreBench(t)
+	b.BackupFiles = &recordedFiles{}
+	b.grant("eve", "owner", elsewhere)
+	b.grant("otto", "operator", bankPath)
+	b.grant("mia", "member", bankPath)
+	b.grant("olga", "owner", bankPath)
+	for user, want := range map[string]int{"eve": 403, "otto": 403, "mia": 200, "olga": 200} {
+		got := b.as(t, user, "GET", backupsPath+"/"+bankLive+"/archive"+ownQuery, "")
+		if got.status != want || (got.body == "the files") != (want == 200) {
+			t.Errorf("%s: got %d %s, want %d", user, got.status, got.body, want)
+		}
+	}
 }
 
 func TestVerifyAndDeleteNeedTheirRightOnTheNetwork(t *testing.T) {

@@ -3,6 +3,7 @@ package azure
 import (
 	"context"
 	"errors"
+	"io"
 	"net/http"
 	"time"
 
@@ -15,6 +16,7 @@ type BackupFiles interface {
 	// Hidden returns the backups that a bucket keeps although they were deleted or overwritten.
 	Hidden(ctx context.Context, address string) ([]model.BackupRecord, error)
 	VerifyBackup(ctx context.Context, b model.BackupRecord, services []string) (*model.BackupCheck, error)
+	WriteBackup(ctx context.Context, b model.BackupRecord, archive io.Writer) error
 	DeleteBackup(ctx context.Context, b model.BackupRecord) error
 }
 
@@ -63,6 +65,38 @@ func (s *Server) verifyBackup(c *call) (*model.BackupCheck, error) {
 		return nil, err
 	}
 	return s.BackupFiles.VerifyBackup(c.r.Context(), b, o.services())
+}
+
+// allowArchive checks the right to the application's public tables, which a backup has. A deleted network has no members.
+func (s *Server) allowArchive(c *call, b model.BackupRecord) error {
+	id, _ := networkOf(b.Network)
+	n, err := s.Store.Network(c.r.Context(), id)
+	if errors.Is(err, model.ErrNotFound) {
+		return s.allowOnBackup(c.r.Context(), c.principal, model.Grant, c.route.action, b)
+	}
+	if err != nil {
+		return err
+	}
+	return s.AllowData(c.r.Context(), c.principal, c.route.action, n)
+}
+
+func (s *Server) sendBackup(c *call) error {
+	b, err := s.backupOfPath(c, model.Govern)
+	if err != nil {
+		return err
+	}
+	err = s.allowArchive(c, b)
+	if err != nil {
+		return err
+	}
+	c.w.Header().Set("Content-Type", "application/x-tar")
+	c.status = http.StatusOK
+	err = s.BackupFiles.WriteBackup(c.r.Context(), b, c.w)
+	if err != nil {
+		s.Log.WarnContext(c.r.Context(), "download of a backup ended early", "backup", b.Share, "err", err.Error())
+		panic(http.ErrAbortHandler) // so that the client does not take a part for the whole
+	}
+	return nil
 }
 
 func (s *Server) deleteBackup(c *call) error {

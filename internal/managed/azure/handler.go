@@ -68,9 +68,9 @@ func actionOn(find func(*Server, *call) (model.Network, error), h func(*Server, 
 	}, http.StatusAccepted)
 }
 
-// prometheusText makes a handler that responds with metrics.
-func prometheusText(h func(*Server, *call) error) handler {
-	return handler{serve: h, mediaType: "text/plain", statuses: []int{http.StatusOK}}
+// sends makes a handler that writes a body which is no JSON.
+func sends(mediaType string, h func(*Server, *call) error) handler {
+	return handler{serve: h, mediaType: mediaType, statuses: []int{http.StatusOK}}
 }
 
 // reads declares the type of the request's body. call.decode accepts no other.
@@ -83,6 +83,7 @@ func (h handler) reads(body any) handler {
 // scope. Its route admits any role, so a description made from the route alone would promise too much.
 var handlerRights = map[string]model.Right{
 	model.NetworkType + "/backups/verify/action":   model.Operate,
+	model.NetworkType + "/backups/archive/read":    model.Govern,
 	model.NetworkType + "/backups/delete":          model.Delete,
 	model.NetworkType + "/cancel/action":           model.Operate,
 	model.ProviderName + "/roleAssignments/write":  model.Grant,

@@ -22,6 +22,7 @@ var queries = map[string][]string{
 	networkPath:                              {"skipfinalbackup"},
 	ledgerPath:                               {"skipfinalbackup"},
 	backupPath:                               {"uri", "network"},
+	backupPath + "/archive":                  {"uri", "network"},
 	backupPath + "/verify":                   {"uri", "network", "asof"},
 	networkPath + "/logs":                    {"level", "tag", "contains", "node", "limit", "cursor"},
 	networkPath + "/metrics/history":         {"from", "to", "points", "nodes"},

@@ -40,7 +40,7 @@ var routes = parseRoutes([]route{
 	{"GET", "metadata/endpoints", versionNone, open, "", returns((*Server).endpoints, 200), nil},
 	{"GET", "metadata/login", versionNone, open, "", returns((*Server).login, 200), nil},
 	{"GET", "healthz", versionNone, open, "", returns((*Server).health, 200), nil},
-	{"GET", "metrics", versionNone, model.Read, "metrics/read", prometheusText((*Server).metrics), nil},
+	{"GET", "metrics", versionNone, model.Read, "metrics/read", sends("text/plain", (*Server).metrics), nil},
 	{"GET", "ledgeridentity/{name}", versionNone, open, "", returns((*Server).identity, 200), nil},
 
 	{"GET", "tenants", versionAny, model.Anywhere, "tenants/read", returns((*Server).tenants, 200), nil},
@@ -61,8 +61,9 @@ var routes = parseRoutes([]route{
 	{"GET", "subscriptions/{subscription}/providers/microsoft.confidentialledger/managedccfs", versionNetwork, model.Anywhere, model.NetworkType + "/read", returns((*Server).listNetworks, 200), nil},
 	{"POST", "subscriptions/{subscription}/providers/microsoft.confidentialledger/checknameavailability", versionNetwork, model.Anywhere, model.ProviderName + "/checkNameAvailability/action", returns((*Server).checkName, 200).reads(api.NameRequest{}), nil},
 	{"GET", "subscriptions/{subscription}/providers/microsoft.confidentialledger/backups", versionOwn, model.Anywhere, model.NetworkType + "/backups/read", returns((*Server).listBackups, 200), nil},
-	// These two handlers check the right on the backup's network.
+	// These three handlers check the right on the backup's network.
 	{"POST", backupPath + "/verify", versionOwn, model.Anywhere, model.NetworkType + "/backups/verify/action", returns((*Server).verifyBackup, 200), nil},
+	{"GET", backupPath + "/archive", versionOwn, model.Anywhere, model.NetworkType + "/backups/archive/read", sends("application/x-tar", (*Server).sendBackup), nil},
 	{"DELETE", backupPath, versionOwn, model.Anywhere, model.NetworkType + "/backups/delete", noBody((*Server).deleteBackup, 204), nil},
 	{"GET", "providers/microsoft.confidentialledger/operations", versionNetwork, model.Anywhere, model.ProviderName + "/operations/read", returns((*Server).listOperationNames, 200), nil},
 	{"GET", "providers/microsoft.confidentialledger/locations/{location}/operationstatuses/{operation}", versionAny, model.Anywhere, model.NetworkType + "/read", returns((*Server).operationStatus, 200, 202), nil},
@@ -85,7 +86,7 @@ var routes = parseRoutes([]route{
 	{"GET", networkPath + "/operations", versionOwn, model.Read, model.NetworkType + "/operations/read", ofNetwork((*Server).listOperations), nil},
 	{"GET", networkPath + "/incidents", versionOwn, model.Read, model.NetworkType + "/incidents/read", ofNetwork((*Server).listIncidents), nil},
 	{"GET", networkPath + "/logs", versionOwn, model.Read, model.NetworkType + "/logs/read", ofNetwork((*Server).listLogs), nil},
-	{"GET", networkPath + "/metrics", versionOwn, model.Read, model.NetworkType + "/metrics/read", prometheusText((*Server).measure), nil},
+	{"GET", networkPath + "/metrics", versionOwn, model.Read, model.NetworkType + "/metrics/read", sends("text/plain", (*Server).measure), nil},
 	{"GET", networkPath + "/metrics/history", versionOwn, model.Read, model.NetworkType + "/metrics/read", ofNetwork((*Server).listMeasurements), nil},
 	{"GET", networkPath + "/invitations", versionOwn, model.Read, model.NetworkType + "/invitations/read", ofNetwork((*Server).listInvitations), nil},
 	{"POST", networkPath + "/invitations", versionOwn, model.Grant, model.NetworkType + "/invitations/write", returns((*Server).invite, 201).reads(api.InvitationRequest{}), nil},

@@ -455,7 +455,9 @@ func (c *call) auditEntry(result string) model.AuditEntry {
 // describe gives the audit entry of a write the target and the details that its path does not have.
 func (c *call) describe(target, details string) {
 	c.target = target
-	c.audited.Entry = c.auditEntry("accepted: " + details)
+	if c.audited != nil { // a read has no entry
+		c.audited.Entry = c.auditEntry("accepted: " + details)
+	}
 }
 
 // audit writes the audit entry of a request that changed nothing.

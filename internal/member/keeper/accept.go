@@ -63,12 +63,11 @@ func (k *Keeper) acceptRestore(ctx context.Context, consent monitor.Consent, ref
 	}
 	restored := k.nodes[i]
 	ctx = trust.WithRoots(ctx, k.options.Roots)
-	file, err := records.TrustFile(ctx, restored.client, nil)
+	policy, err := records.TrustFileAfterLoss(ctx, restored.client, k.trust)
 	if err != nil {
 		return nil, err
 	}
-	file.Policy.Consortium.Threshold = k.trust.Consortium.Needed(len(file.Policy.Consortium.Members))
-	err = k.options.writePolicy(nextTrustFile, file.Policy)
+	err = k.options.writePolicy(nextTrustFile, policy)
 	if err != nil {
 		return nil, err
 	}
@@ -78,7 +77,7 @@ func (k *Keeper) acceptRestore(ctx context.Context, consent monitor.Consent, ref
 	consent.Fingerprint = cmp.Or(consent.Fingerprint, restored.key)
 	accepted, err := monitor.AcceptAlerts(ctx, cfg, monitor.Directory(k.options.Dir), consent)
 	if err == nil {
-		err = k.options.writePolicy(trustFile, file.Policy)
+		err = k.options.writePolicy(trustFile, policy)
 	}
 	return accepted, errors.Join(err, wholefile.Remove(cfg.PolicyFile))
 }

@@ -14,6 +14,6 @@
 // The package prints nothing. Its only goroutines ask all addresses at once, and end within the round.
 // Package keepercmd has the commands.
 //
-// Reading order: round.go, survey.go, recover.go, check.go, bans.go, offers.go, clock.go, records.go, upkeep.go, fork.go,
+// Reading order: round.go, survey.go, recover.go, check.go, bans.go, offers.go, clock.go, records.go, upkeep.go, fork.go, restore.go,
 // directory.go, setup.go, accept.go, status.go.
 package keeper

@@ -212,6 +212,7 @@ func (k *Keeper) Round(ctx context.Context) (Outcome, error) {
 		return out, ctx.Err()
 	}
 	k.whileRunning(ctx, &out, poll)
+	k.reportToRestores(ctx, k.monitor.Client(), &out)
 	return out, ctx.Err()
 }
 

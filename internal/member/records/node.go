@@ -65,6 +65,17 @@ func TrustFile(ctx context.Context, cl *client.Client, base *evidence.Policy) (*
 	})
 }
 
+// TrustFileAfterLoss makes a trust file that names no code, for a recovery that has lost the floor of an old file. The caller
+// has checked that the old file's members have signed the client's key. The members are then the word of that service.
+func TrustFileAfterLoss(ctx context.Context, cl *client.Client, old *evidence.Policy) (*evidence.Policy, error) {
+	file, err := TrustFile(ctx, cl, nil)
+	if err != nil {
+		return nil, err
+	}
+	file.Policy.Consortium.Threshold = old.Consortium.Needed(len(file.Policy.Consortium.Members))
+	return file.Policy, nil
+}
+
 // Offer is signing.ReadOffer.
 func Offer(ctx context.Context, cl *client.Client, certificate string) (*recovery.Offer, error) {
 	return Ask(ctx, cl, func(node *evidence.Gatherer) (*recovery.Offer, error) { return signing.ReadOffer(node, certificate) })

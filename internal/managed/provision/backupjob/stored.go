@@ -2,6 +2,7 @@ package backupjob
 
 import (
 	"context"
+	"io"
 	"slices"
 	"time"
 
@@ -43,6 +44,19 @@ func (r *Runner) VerifyBackup(ctx context.Context, b model.BackupRecord, service
 		return nil, storeError(backup.SuggestVersion(ctx, st, b.Share, err))
 	}
 	return &model.BackupCheck{Files: found.Files, SizeBytes: found.Bytes, Entries: found.Entries, BackupSigner: signerOf(found)}, nil
+}
+
+// WriteBackup writes a backup that Find has returned as a tar archive.
+func (r *Runner) WriteBackup(ctx context.Context, b model.BackupRecord, archive io.Writer) error {
+	st, _, err := r.locate(ctx, b.Target, b.Share)
+	if err != nil {
+		return err
+	}
+	m, err := backup.Read(ctx, st, b.Share)
+	if err != nil {
+		return err
+	}
+	return backup.WriteTar(ctx, st, m, archive)
 }
 
 // DeleteBackup deletes a backup that Find has returned. It continues if the client goes away: without its
