@@ -73,7 +73,7 @@ test('an argument cannot pose as the check code of a new member', async () => {
 
 test('an identity of the service that only the server knows is shown as not pinned', async () => {
   const known = new Map([[await keyFingerprint(parsePEMCertificate(alice.certificate)), 'pinned for this network']])
-  const [previous, next] = await itemsOf(reopen(undefined, other.certificate, alice.certificate).body, known)
+  const [next, previous] = await itemsOf(reopen(undefined, other.certificate, alice.certificate).body, known)
   expect(previous!.value).toMatch(/\(not pinned in this browser\)$/)
   expect(next!.value).toMatch(/\(pinned for this network\)$/)
 })

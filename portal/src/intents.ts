@@ -226,8 +226,9 @@ export function propose(url: string | undefined, actions: Action[]): Intent {
 
 // reopen opens a service that was recovered: it names the identity before, and the new one.
 export function reopen(url: string | undefined, previous: string, next: string): Intent {
+  // The order is that of the command line, because nodes recognise an equal opening by its bytes.
   const actions = [
-    { name: 'transition_service_to_open', args: { previous_service_identity: previous, next_service_identity: next } },
+    { name: 'transition_service_to_open', args: { next_service_identity: next, previous_service_identity: previous } },
   ]
   return { ...propose(url, actions), cli: commands.openRecovered(url) }
 }

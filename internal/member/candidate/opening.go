@@ -72,8 +72,8 @@ var ErrRejected = errors.New("the members have rejected the proposal to open the
 // VoteToOpen votes for the opening of an approved candidate, and first proposes it if nobody has. It does
 // not wait for a commit. Repeat it while the service's status is Recovering: it signs nothing twice.
 //
-// Members who propose at the same moment make several proposals. Each of them looks again afterwards, and
-// votes for all, so the first proposal gets every vote. A keeper gets that one from the node instead of a second.
+// Members and keepers who propose at the same moment get the same proposal from the node. With nodes of CCF or of 0.6.0,
+// members make several. Each of them looks again afterwards, and votes for all, so the first proposal gets every vote.
 //
 // After a rejection it returns ErrRejected, unless afterRejection says that a person has just asked for another vote.
 func VoteToOpen(ctx context.Context, cl *client.Client, member *client.Member, approval *recovery.Approval, afterRejection bool) error {

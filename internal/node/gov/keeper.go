@@ -46,13 +46,19 @@ func describeKeeper(tx tables.Reader, member synod.MemberID) (*keeperJSON, error
 }
 
 // byKeeper reports whether a keeper has signed the request. Authentication has read the same header.
-func byKeeper(c *app.Context) bool {
+func byKeeper(c *app.Context) bool { return govHeaderOf(c).Delegation != "" }
+
+// govHeaderOf returns the header of the caller's message. It is empty only in an audit, for a form that CCF recorded.
+func govHeaderOf(c *app.Context) cose.GovHeader {
 	m, err := cose.ParseRecorded(c.Caller.COSE.Envelope)
 	if err != nil {
-		return false // only in an audit, for a form that CCF recorded
+		return cose.GovHeader{}
 	}
 	h, err := m.Gov()
-	return err == nil && h.Delegation != ""
+	if err != nil {
+		return cose.GovHeader{}
+	}
+	return h
 }
 
 // keeperBallot is the only ballot that a keeper may send. A ballot cannot be changed, so with
@@ -75,16 +81,31 @@ func checkKeeperProposal(c *app.Context, body []byte) error {
 	return nil
 }
 
-// sameOpening returns the open proposal that has the bytes of a keeper's new one, or nil. Keepers see a recovery at
-// the same moment, and cannot withdraw a proposal, so a second one would stay open.
+// openingStates has the state of the proposal that opens a recovered service, by the status of the service.
+var openingStates = map[tables.ServiceStatus]tables.ProposalState{
+	tables.ServiceRecovering:               tables.ProposalOpen,
+	tables.ServiceWaitingForRecoveryShares: tables.ProposalAccepted,
+}
+
+// sameOpening returns the proposal that already opens a recovered service with the bytes of a new one, or nil. Members and
+// keepers see a recovery at the same moment, and a second proposal would stay open on the running service.
+// A message that names no service is from a tool of CCF, which expects a proposal of its own.
 func (g *gov) sameOpening(c *app.Context) (*proposal, error) {
-	if g.auditing() || !byKeeper(c) { // nodes up to 0.4.0 have recorded each proposal
+	if g.auditing() || govHeaderOf(c).Service == "" { // earlier nodes have recorded each proposal
+		return nil, nil
+	}
+	service, _, err := tables.GetJSON[tables.ServiceInfo](c.Tx(), tables.Service, tables.UnitKey())
+	if err != nil {
+		return nil, errTable(err)
+	}
+	state, isRecovery := openingStates[service.Status]
+	if !isRecovery || !OnlyOpens(c.Caller.COSE.Content) {
 		return nil, nil
 	}
 	var same *proposal
-	err := tables.EachJSON(c.Tx(), tables.ProposalsInfo, func(id string, info tables.ProposalInfo) bool {
+	err = tables.EachJSON(c.Tx(), tables.ProposalsInfo, func(id string, info tables.ProposalInfo) bool {
 		body, _ := c.Tx().Get(tables.Proposals, []byte(id))
-		if info.State == tables.ProposalOpen && bytes.Equal(body, c.Caller.COSE.Content) {
+		if info.State == state && bytes.Equal(body, c.Caller.COSE.Content) {
 			same = &proposal{id: id, info: info}
 		}
 		return same == nil

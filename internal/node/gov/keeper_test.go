@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"synod"
 	"synod/client"
 	"synod/internal/consortium/delegation"
 	"synod/internal/crypto/cose"
@@ -135,6 +136,29 @@ func TestKeepersWhoProposeAtOnceShareOneProposal(t *testing.T) {
 	}
 	if s.idOf(s.propose(s.members[1], openingBody)) == id {
 		t.Error("a member got the keeper's proposal, want its own, as in CCF")
+	}
+}
+
+func TestMembersWhoApproveAtOnceShareOneProposal(t *testing.T) {
+	s := newKeptService(t)
+	propose := func(member int, body string) string {
+		return s.idOf(s.post(s.members[member], "/members/proposals:create", s.header(cose.MsgProposal), body))
+	}
+	id := propose(0, openingBody)
+	if propose(1, openingBody) != id {
+		t.Error("the second member got another proposal, want the open one")
+	}
+	const other = `{"actions":[]}`
+	first := propose(0, other)
+	if propose(1, other) == first {
+		t.Error("two members share a proposal that opens nothing")
+	}
+	s.write(func(tx *kv.Tx) {
+		put(t, tx, tables.ProposalsInfo, id, tables.ProposalInfo{ProposerID: synod.MemberID(s.members[0].id), State: tables.ProposalAccepted})
+	})
+	s.setStatus(tables.ServiceWaitingForRecoveryShares)
+	if propose(2, openingBody) != id {
+		t.Error("a member who comes just after the deciding vote got another proposal, want the accepted one")
 	}
 }
 

@@ -92,7 +92,7 @@ async function stopIfRejected(network: string, memberId: string) {
   throw new Error('The members have rejected the opening of the service. Ask them why, before you approve it again.')
 }
 
-// voteToOpen votes for each equal proposal. Members who propose at the same moment would otherwise split their votes.
+// voteToOpen votes for each equal proposal. A node of 0.6.0 records several if members propose at the same moment.
 async function voteToOpen(next: db.Pin, key: Held, approved: Approval) {
   const { network } = next
   const { body } = await api.node<{ previous_service_identity: string }>(network, 'node/service/previous_identity')
