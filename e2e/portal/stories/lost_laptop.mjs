@@ -37,6 +37,8 @@ export async function lostLaptop() {
   })
   truth.proposals[shownProposal(bob)] = 'Accepted'
   await carol.sees('The new key of Carol is in force.')
+  assert.doesNotMatch(await carol.page.getByRole('main').textContent(), /sealed resume/i)
+  await carol.kept('new-key-in-force')
   members.Carol = carol
 
   await aside(async () => {

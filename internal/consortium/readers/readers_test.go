@@ -263,6 +263,14 @@ func TestNobodyIsToldOfTwoPartiesUnlessADiskIsRuledOut(t *testing.T) {
 				t.Errorf("%+v: got %q, want %q", c, got, want)
 			}
 		}
+		want := c.state
+		if c.status == tables.ServiceOpen && !c.allowed {
+			want = c.history
+		}
+		got := state.RecordForJoining("test", c.charter).Answer(FromNode).Summary()
+		if !strings.HasPrefix(got, want) || !strings.Contains(got, "The history was not read") {
+			t.Errorf("%+v: a joining member got %q, want %q, and that the history was not read", c, got, want)
+		}
 	}
 }
 

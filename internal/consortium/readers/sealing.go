@@ -11,6 +11,15 @@ func (r *Record) ExpectSealing(decided Verdict) {
 	r.sealingRuledOut = decided == No
 }
 
+// RecordForJoining is Record for a member who is about to join, with ExpectSealing. If an open service does not allow
+// sealed resume, the answer begins as it does with the whole history. It still says that the history was not read.
+func (s *State) RecordForJoining(why string, decided Verdict) *Record {
+	r := s.Record(why)
+	r.sealingRuledOut = s.deniesSealing && !s.Opening
+	r.ExpectSealing(decided)
+	return r
+}
+
 // byDisk says whether a node's disk alone opens the data. That takes sealed files, and a virtual node to write them.
 func (r *Record) byDisk() Verdict {
 	incomplete := len(r.Doubts) > 0

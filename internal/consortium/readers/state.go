@@ -21,6 +21,8 @@ type State struct {
 	Nodes []attest.Format `json:"nodes"`
 	// Sealing reports that the node says that sealed resume is allowed. False rules nothing out.
 	Sealing bool `json:"sealing,omitempty"`
+
+	deniesSealing bool // the node says that sealed resume is not allowed now
 }
 
 // Member is what an audit record stores of a govwire.Member.
@@ -57,6 +59,7 @@ func ReadState(get func(path string, out any) error) (*State, error) {
 	var sealing struct{ Allowed bool }
 	err = get("/node/sealing", &sealing) // CCF and early releases lack the route
 	s.Sealing = err == nil && sealing.Allowed
+	s.deniesSealing = err == nil && !sealing.Allowed
 	for _, m := range members.Value {
 		s.Members = append(s.Members, Member{ID: m.ID, Status: m.Status, Data: m.Data, EncryptionKey: m.EncryptionKey, Role: m.Role})
 	}

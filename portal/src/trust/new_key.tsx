@@ -53,7 +53,7 @@ function Checked({ network, accepted }: { network: string; accepted: Accepted })
         <Link href={`/networks/${network}/recovery`}>set up a new one</Link>. Read{' '}
         <Link href="/docs/govern/keys#what-the-old-key-can-still-open">what the old key can still open</Link>.
       </p>
-      <ComparisonView c={value} />
+      <ComparisonView c={value} joined />
     </Notice>
   )
 }

@@ -58,7 +58,6 @@ func checkCharter(r *round, in charter.Input) (*activationCheck, error) {
 	if out.Result == nil {
 		return nil, errMissing
 	}
-	record := state.Record("the page Trust has the answer for its whole history")
-	record.ExpectSealing(out.Result.Sealing)
+	record := state.RecordForJoining("the page Trust has the answer for its whole history", out.Result.Sealing)
 	return &activationCheck{out.Result, record.Answer(readers.FromServer)}, nil
 }
