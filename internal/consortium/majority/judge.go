@@ -76,6 +76,8 @@ type Decision struct {
 	Supported   bool // by the member
 	// Constitution is the row of the constitution that has run the actions, and so says what they mean.
 	Constitution []byte
+	// Names has the names of the members before the decision, by ID.
+	Names map[string]string
 }
 
 // Tables returns those that a Judge reads.
@@ -169,6 +171,7 @@ func (j *Judge) tally(tx *proposals.Transaction) *vote {
 	}
 	v := &vote{Decision: Decision{Proposal: tx.Accepted, Text: p.Text, Actions: ActionsOf(p.Text, j.Rows), Supported: p.Supported}, proposal: p}
 	v.Constitution, _ = j.Rows.Get(tables.Constitution, tables.UnitKey())
+	v.Names = j.Rows.memberNames()
 	v.Yes, v.Voters = j.count(p.Yes)
 	if v.Supported && j.Member != nil { // a ballot is a script, so the service may count it as a no
 		own, info := identity.MemberIDOf(j.Member.Raw), tx.Infos[tx.Accepted]

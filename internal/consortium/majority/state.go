@@ -6,7 +6,9 @@ import (
 	"slices"
 
 	"synod"
+	"synod/internal/govwire/displayname"
 	"synod/internal/store/founding"
+	"synod/internal/store/tables"
 )
 
 // State is what a member keeps from one poll to the next.
@@ -112,6 +114,18 @@ func (r Rows) ForEach(table string, visit func(key, value []byte) bool) {
 			return
 		}
 	}
+}
+
+func (r Rows) memberNames() map[string]string {
+	names := map[string]string{}
+	r.ForEach(tables.Members, func(id, row []byte) bool {
+		var info tables.MemberInfo
+		_ = json.Unmarshal(row, &info) // without data, the certificate has the name
+		certificate, _ := r.Get(tables.MemberCerts, id)
+		names[string(id)] = displayname.OfJSON(info.MemberData, string(certificate))
+		return true
+	})
+	return names
 }
 
 // Match reports whether these are the rows of an anchor.

@@ -54,7 +54,11 @@ func Describe(d majority.Decision) string {
 	if propdiff.HasOwnAction(d.Text) { // a constitution is large, and most proposals need none of it
 		described = propdiff.DescribedInRow(d.Constitution)
 	}
-	title := described.Title(d.Text, nil)
+	var names map[string]string
+	if slices.ContainsFunc(d.Actions, func(a majority.Action) bool { return a.Name == "remove_member" }) {
+		names = d.Names // nobody can look the ID up any more
+	}
+	title := described.Title(d.Text, names)
 	// The old member is gone, so the name is only the proposal's word.
 	r := replacement.Claimed(d.Text)
 	if r != nil {

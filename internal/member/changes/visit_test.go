@@ -24,3 +24,12 @@ func TestDecisionHasTheTitleThatItsConstitutionGives(t *testing.T) {
 		}
 	}
 }
+
+func TestDecisionNamesTheRemovedMember(t *testing.T) {
+	t.Parallel()
+	text := []byte(`{"actions":[{"name":"remove_member","args":{"member_id":"b2"}}]}`)
+	got := Describe(majority.Decision{Text: text, Actions: majority.ActionsOf(text, nil), Names: map[string]string{"b2": "Bob"}})
+	if !strings.HasSuffix(got, ": Remove member Bob") {
+		t.Errorf("got %q, want the name of the member", got)
+	}
+}
