@@ -90,6 +90,12 @@ synod proposal submit.`,
 		if err := loadModules(cmd.Context(), env.Stderr, text); err != nil { // the way back must stay open
 			fmt.Fprintf(env.Stderr, "warning: %s\n", err)
 		}
+		if !cmd.Flags().Changed("title") { // other members would otherwise read only that the application is replaced
+			err = cmd.Flags().Set("title", "Roll back to the application of transaction "+chosen.TxID.String())
+			if err != nil {
+				return err
+			}
+		}
 		return deploy(cmd, n, p, off, *as, past[len(past)-1].app, text, "rolled back to the application of "+chosen.TxID.String(), true)
 	}
 	return c

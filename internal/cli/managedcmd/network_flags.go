@@ -103,7 +103,10 @@ func (w *networkFlags) apply(c *cobra.Command, body *networkResource) error {
 		p.CertificateDays = &w.certificateDays
 	}
 	if len(w.zones) > 0 {
-		p.Zones = w.zones
+		p.Zones = make([]string, len(w.zones))
+		for i, zone := range w.zones {
+			p.Zones[i] = strings.TrimSpace(zone)
+		}
 	}
 	p.AfterReboot = cmp.Or(w.afterReboot, p.AfterReboot)
 	p.Release = cmp.Or(w.release, p.Release)
