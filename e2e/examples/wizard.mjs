@@ -21,7 +21,7 @@ const checklist = page.getByRole('list', { name: 'First steps' })
 const run = (binary, ...args) => execFileSync(join(bin, binary), args, { cwd: dir, encoding: 'utf8', stdio: 'pipe' })
 
 async function fillWizard(name, example) {
-  await page.goto(`${origin}/portal/networks/new`)
+  await page.goto(`${origin}/portal/new-network`)
   await page.getByRole('radio', { name: example }).check()
   await page.getByLabel('Name', { exact: true }).fill(name)
   await page.getByRole('radiogroup', { name: 'Nodes' }).getByText('1', { exact: true }).click()

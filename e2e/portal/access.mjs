@@ -25,6 +25,8 @@ export async function makeOperator(owner, who) {
   const { button, dialog } = owner
   await owner.go('People and access')
   await button('Give a role').click()
+  await dialog.getByText('This server has no single sign-on').waitFor()
+  assert.deepEqual(await dialog.getByRole('option', { name: /^Somebody new/ }).allInnerTexts(), ['Somebody new, by key'])
   await dialog.getByLabel('Who').selectOption(await dialog.getByRole('option', { name: who.name }).getAttribute('value'))
   await dialog.getByLabel('Applies to').selectOption('Network bank')
   await dialog.getByRole('radio', { name: /^Operator/ }).check()

@@ -7,12 +7,12 @@ import { execFileSync } from 'node:child_process'
 import { createSign, generateKeyPairSync } from 'node:crypto'
 import { join } from 'node:path'
 import { build, develop, hands, look } from './apps.mjs'
-import { launch, open, picture, shots } from './browser.mjs'
+import { kept, launch, open, picture, shots } from './browser.mjs'
 import { describedActions } from './described.mjs'
 
 const [address, dir] = process.argv.slice(2)
 const { origin } = new URL(address)
-const at = `${origin}/portal/networks/shop`
+const at = `${origin}/portal/networks/new` // a name that no page of the portal may take
 const browser = await launch()
 const dev = await open(browser, origin)
 const { page } = dev
@@ -58,12 +58,15 @@ async function tooMany() {
 async function found() {
   await page.goto(address)
   await page.getByRole('heading', { name: 'Networks', exact: true }).waitFor()
-  await page.goto(`${origin}/portal/networks/new`)
-  await page.getByLabel('Name', { exact: true }).fill('shop')
+  await page.goto(`${origin}/portal/new-network`)
+  await page.getByLabel('Name', { exact: true }).fill('new')
   await page.getByRole('radiogroup', { name: 'Nodes' }).getByText('1', { exact: true }).click()
   await page.getByLabel('Your name').fill('alice')
   for (const label of ['Passphrase of your key file', 'Repeat the passphrase']) await page.getByLabel(label).fill('correct horse')
-  await button('Create network').click()
+  await page.getByText('More options').click()
+  await page.getByLabel('Zones').pressSequentially('east, west')
+  const [created] = await Promise.all([page.waitForRequest(r => r.method() === 'PUT' && /managedCCFs/i.test(r.url())), button('Create network').click()])
+  assert.deepEqual(created.postDataJSON().properties.zones, ['east', 'west'])
   await page.getByText('alice is active.').waitFor()
   await link('Invite members').waitFor()
   assert.equal(await link('Propose a bundle').count(), 0, 'the application runs')
@@ -150,8 +153,18 @@ async function versions() {
   await go('Application')
   await table('Versions').getByRole('row', { name: /Version 3.*In force/ }).waitFor()
   assert.deepEqual(await button(/^Roll back/).allInnerTexts(), ['Roll back to version 2', 'Roll back to version 1'])
+  await page.getByLabel('Bundle', { exact: true }).setInputFiles({ name: 'null.json', mimeType: 'application/json', buffer: Buffer.from('null') })
+  await page.getByText('Cannot read null.json. The file is not a bundle').waitFor()
+  await kept(dev, 'no-bundle')
   await button('Roll back to version 1').click() // the sample, which no proposal contains
   await sign()
+  await go('Overview')
+  await page.getByText('Roll the application back to version 1').waitFor()
+  await link('Review and vote').click()
+  await page.getByRole('heading', { level: 1, name: 'Roll the application back to version 1' }).waitFor()
+  await page.getByText('This is version 1 again').waitFor()
+  assert.equal(await page.getByText('Source not verified').count(), 0)
+  await kept(dev, 'rollback')
   await accept()
   await go('Application')
   await table('Versions').getByRole('row', { name: /Version 1.*Same as version 4/ }).waitFor()
@@ -163,7 +176,7 @@ async function versions() {
 
 try {
   await found()
-  await develop(dev, { origin, network: 'shop', dir, accept })
+  await develop(dev, { origin, network: 'new', dir, accept })
   for (const part of [past, tooMany, callers, exceptions, versions]) await part()
   await describedActions(dev, at)
   assert.deepEqual(dev.faults(), [])

@@ -61,7 +61,8 @@ await story(async () => {
 
   const rose = await person(browser, origin, 'Rose')
   await translate(rose, 'wraps')
-  await rose.open(/https:\S+/.exec(manage('network', 'invite', 'bank', 'Rose'))[0])
+  await rose.open(/https:\S+/.exec(manage('network', 'invite', 'bank', 'Florist'))[0])
+  await rose.page.getByLabel('Member name').fill('Rose')
   await accept(rose)
   await rose.sees('Your key has no vote in this network.')
   await rose.sees('1 of 1 members are active.')
@@ -79,6 +80,7 @@ await story(async () => {
   // The two translators reach the labels of a check code at different times, so the two people compare only its words.
   for (const who of [alice, rose]) who.checkCode = (at = who.page) => who.front(at).locator('.check-words').first().innerText()
   await propose(alice, rose, async () => {
+    await alice.dialog.getByText('Florist').waitFor()
     assert.equal(await isTranslated(alice.dialog.locator('.items').first()), false, 'what is signed stays as it is')
     await alice.kept('translated-signing')
   })

@@ -89,7 +89,7 @@ export async function person(browser, origin, name, options = {}) {
     pinned: (network, isDone) => pinned(front(), network, isDone),
     // go opens a page by the side bar and its tabs, unless that page is shown.
     async go(text) {
-      if (/^(Networks|Alerts|People and access|Activity|Verify|Keys)$/.test(text) && /\/networks\/(?!new)./.test(page.url())) return me.menu(text)
+      if (/^(Networks|Alerts|People and access|Activity|Verify|Keys)$/.test(text) && /\/networks\/./.test(page.url())) return me.menu(text)
       const way = await linkTo(front(), text)
       if ((await way.getAttribute('href')) !== new URL(page.url()).pathname) await way.click()
     },

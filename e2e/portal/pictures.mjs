@@ -24,7 +24,7 @@ const screens = [
   { name: 'operation', path: 'networks/bank/settings', link: 'a[href*="/operations/"]' },
   ...['people', 'alerts', 'activity'].map(name => ({ name, path: name })),
   { name: 'preferences', path: 'settings' },
-  { name: 'wizard', path: 'networks/new', still: true },
+  { name: 'wizard', path: 'new-network', still: true },
   { name: 'proposals-new', path: 'networks/bank/proposals/new', still: true },
   ...['verify', 'verify/ledger', 'verify/evidence', 'verify/service', 'keys', 'invite', 'docs', 'docs/operate/backup'].map(path => ({ name: path.replaceAll('/', '-'), path, still: true })),
   ...scenes.map(scene => ({ ...scene, still: true })),

@@ -7,7 +7,7 @@ import { createPrivateKey, sign } from 'node:crypto'
 import { once } from 'node:events'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { check, launch, open } from './browser.mjs'
+import { check, kept, launch, open } from './browser.mjs'
 import { PASSPHRASE } from './passphrase.mjs'
 
 const [address, data, dir] = process.argv.slice(2)
@@ -173,9 +173,12 @@ async function anchor() {
   const before = seqno((await pinOf(page)).anchor)
   await button('Accept').click()
   await button('Sign and send', dialog).click()
-  let kept = before
-  for (const end = Date.now() + 120e3; kept === before && Date.now() < end; ) kept = seqno((await pinOf(page)).anchor)
-  assert.ok(kept > before && kept < 999999, `the anchor went from ${before} to ${kept}, want a later one of the node`)
+  let saved = before
+  for (const end = Date.now() + 120e3; saved === before && Date.now() < end; ) saved = seqno((await pinOf(page)).anchor)
+  assert.ok(saved > before && saved < 999999, `the anchor went from ${before} to ${saved}, want a later one of the node`)
+  await page.getByText('You have voted for this proposal').waitFor()
+  assert.equal(await button(/^(Accept|Reject)$/).count(), 0)
+  await kept(alice, 'own-vote')
   await honest()
 }
 
@@ -326,6 +329,27 @@ async function invitation() {
   assert.deepEqual(actions[0].args, { cert: file('guest_cert.pem'), member_data: { identifier: 'Contoso' } })
 }
 
+// lateVote: the others remove Carol while Alice's ballot is on its way.
+async function lateVote() {
+  const id = propose({ name: 'remove_member', args: { member_id: (await members()).carol.memberId } })
+  await go('')
+  await page.getByText('Remove member carol').first().waitFor()
+  await go(`proposals/${id}`)
+  alice.expected.push(/status of 400 .*:submit/)
+  await page.route(/ballots\/\w+:submit/, route => {
+    synod('proposal', 'vote', id, '--as', 'bob', '--as', 'carol', ...at)
+    return route.continue()
+  })
+  await button('Reject').click()
+  await button('Sign and send', dialog).click()
+  await dialog.getByText('Your vote was not counted. The votes of other members have accepted').waitFor()
+  await kept(alice, 'late-vote')
+  await honest()
+  await go(`proposals/${id}`)
+  await page.getByRole('heading', { level: 1, name: 'Remove member carol' }).waitFor()
+  await kept(alice, 'removed-member')
+}
+
 try {
   await page.goto(`${base}/${new URL(address).hash}`)
   await page.getByRole('link', { name: 'bank', exact: true }).first().waitFor()
@@ -340,6 +364,7 @@ try {
   await reasons()
   await time()
   await invitation()
+  await lateVote()
   assert.deepEqual(alice.faults(), [])
 } catch (e) {
   console.error(page.url(), alice.faults(), (await page.locator('main, [role=dialog]').allInnerTexts()).join('\n---\n').slice(-3000))

@@ -127,7 +127,6 @@ test('nothing is deployed to nodes that run a native application', () => {
 })
 
 test('bundles are checked before they are proposed', () => {
-  expect(checkBundle({})[0]).toMatch(/^Not a bundle/)
   const bundle = {
     metadata: {
       endpoints: {

@@ -125,7 +125,7 @@ function App() {
           <Route path="/networks">
             <Networks />
           </Route>
-          <Route path="/networks/new">
+          <Route path="/new-network">
             <Wizard />
           </Route>
           <Route path="/networks/:name/*?">{p => <NetworkPages name={decodeURIComponent(p.name)} />}</Route>

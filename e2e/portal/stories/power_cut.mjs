@@ -1,6 +1,6 @@
 // The server's machine loses its power. Alice and Carol, with her new key, approve the recovery. Bob does nothing.
 import assert from 'node:assert/strict'
-import { cutPower, file } from './machines.mjs'
+import { cutPower, file, json } from './machines.mjs'
 import { aside, expectOutages, members, verdict } from './people.mjs'
 
 // whileUnproven: what the server reports stays readable, and nothing else is offered or called verified.
@@ -34,9 +34,19 @@ async function withoutProof(who) {
 async function receiptStillVerifies(who) {
   await who.go('Verify')
   await who.page.getByLabel('Receipt', { exact: true }).fill(file('early.json'))
-  await who.page.getByRole('radio', { name: /^bank/ }).check()
+  await who.page.getByRole('radio', { name: /^bank/, checked: true }).waitFor() // the one network that this browser knows
   await verdict(who.page, 'verified')
   await who.openNetwork()
+}
+
+// approveSlowly keeps a member's proposal on its way, so that another member sees none. It returns the way to let it arrive.
+async function approveSlowly(who) {
+  const { promise: sent, resolve } = Promise.withResolvers()
+  await who.page.route(/proposals:create/, resolve)
+  await who.link('Go to the recovery').click()
+  await who.approve()
+  const route = await sent
+  return () => route.continue().then(() => who.page.unrouteAll({ behavior: 'wait' }))
 }
 
 export async function powerCut() {
@@ -53,13 +63,14 @@ export async function powerCut() {
   await alice.button('Approve as Alice').waitFor()
   await alice.studies('recovery')
   assert.deepEqual(signedSince(), ['', ''], 'nothing is signed before the approval')
+  const letCarolPropose = await approveSlowly(carol)
   await alice.approve()
   await alice.sees('Waiting for: Bob, Carol')
   await alice.studies('recovery-approved')
 
-  await carol.link('Go to the recovery').click()
-  await carol.approve()
+  await letCarolPropose()
   await carol.sees('2 of 3 members have approved the recovery.')
+  assert.deepEqual((await json('proposal', 'list')).filter(p => p.proposalState === 'Open'), [])
   await carol.studies('recovery-done')
   await bob.front().getByLabel('Call as').waitFor()
   const [byAlice, byBob] = signedSince()

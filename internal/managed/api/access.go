@@ -26,6 +26,8 @@ type Assignment struct {
 type Assignments struct {
 	Effective []model.RoleAssignment `json:"effective"`
 	Value     []Assignment           `json:"value"`
+	// Kinds has the kinds of principals that can sign in at this server, such as email or key.
+	Kinds []string `json:"kinds"`
 }
 
 // TokenRequest creates a personal access token.

@@ -54,6 +54,8 @@ type AuthConfig struct {
 	CLIClientID string
 	// CLIClientSecret is what the issuer demands as that client's secret, or "". Everybody may read it.
 	CLIClientSecret string
+	// ClientCertificates says that TLS asks clients for a certificate.
+	ClientCertificates bool
 	// Client fetches the keys of the issuer. nil stands for the default client.
 	Client *http.Client
 	// Serves reports whether the server's certificate is valid for a host. nil accepts any host.

@@ -51,7 +51,7 @@ func TestInvitationsEndWithTheirInviter(t *testing.T) {
 	byToken := secretOf(s.want(t, 201, "POST", invitations, in, "Authorization", "Bearer "+token.field(t, "token").(string)))
 	byAnn, accepted := secretOf(s.as(t, "ann", "POST", invitations, in)), secretOf(s.as(t, "ann", "POST", invitations, in))
 	byServer := secretOf(s.want(t, 201, "POST", invitations, in))
-	_, err := s.Accept(t.Context(), accepted, Key{MemberID: "a1"})
+	_, err := s.Accept(t.Context(), accepted, "", Key{MemberID: "a1"})
 	must(err)
 	want := func(secret, code string) {
 		t.Helper()
@@ -70,7 +70,7 @@ func TestInvitationsEndWithTheirInviter(t *testing.T) {
 	must(s.Store.RemoveRole(t.Context(), wide), s.Store.AddRole(t.Context(), wide))
 	want(byAnn, "InvitationEnded") // and the role's return does not open it again
 	want(byServer, "")
-	if _, err := s.Accept(t.Context(), byAnn, Key{MemberID: "b2"}); err == nil {
+	if _, err := s.Accept(t.Context(), byAnn, "", Key{MemberID: "b2"}); err == nil {
 		t.Error("an invitation that has ended was accepted")
 	}
 	if has, err := s.HasRole(t.Context(), Key{MemberID: "a1"}.Principal()); !has || err != nil {
@@ -108,7 +108,7 @@ func TestMembersInviteAndWithdrawOnlyTheirGuests(t *testing.T) {
 	for key, status := range map[string]int{"guest": 204, "voted-in": 403, "promoted": 403} {
 		made := want(201, "ann", "POST", invitations, `{"name":"x","recovery":false}`)
 		_, secret, _ := strings.Cut(made.field(t, "link").(string), "#")
-		if _, err := s.Accept(t.Context(), secret, Key{MemberID: key}); err != nil {
+		if _, err := s.Accept(t.Context(), secret, "", Key{MemberID: key}); err != nil {
 			t.Fatal(err)
 		}
 		path := invitations + "/" + made.field(t, "id").(string)

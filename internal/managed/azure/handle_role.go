@@ -44,11 +44,37 @@ func (s *Server) listRoles(c *call) (*api.Assignments, error) {
 			if err != nil && !errors.Is(err, model.ErrNotFound) {
 				return nil, err
 			}
-			one.Name = i.Name
+			one.Name = i.Label()
 		}
 		out = append(out, one)
 	}
-	return &api.Assignments{Effective: own, Value: out}, nil
+	return &api.Assignments{Effective: own, Value: out, Kinds: s.Auth.principalKinds()}, nil
+}
+
+// principalKinds returns the kinds of principals that can sign in: the words before the colon in their names.
+func (a *Auth) principalKinds() []string {
+	var kinds []string
+	if a.config.Issuer != "" {
+		kinds = append(kinds, "email", "group", "oidc")
+	}
+	if a.config.ClientCertificates {
+		kinds = append(kinds, "cert")
+	}
+	return append(kinds, "key")
+}
+
+// checkCanSignIn refuses a principal whose role nobody could use.
+func (a *Auth) checkCanSignIn(principal string) error {
+	kind, _, _ := strings.Cut(principal, ":")
+	if slices.Contains(a.principalKinds(), kind) {
+		return nil
+	}
+	lacking := "single sign-on (the setting oidc)"
+	if kind == "cert" {
+		lacking = "sign-in by client certificate (the setting tls.clientCA)"
+	}
+	return errorf(http.StatusBadRequest, model.CodeInvalidContent, "principal",
+		"Nobody can sign in as %q, because this server has no %s. Invite the person to a network, and then give the role to the key that has accepted.", principal, lacking)
 }
 
 func (s *Server) addRole(c *call) (*api.Assignment, error) {
@@ -61,6 +87,10 @@ func (s *Server) addRole(c *call) (*api.Assignment, error) {
 		return nil, errorf(http.StatusBadRequest, model.CodeInvalidContent, "", "Cannot assign the role: %s.", err)
 	}
 	if err := s.allowGrant(c, a); err != nil {
+		return nil, err
+	}
+	err := s.Auth.checkCanSignIn(a.Principal)
+	if err != nil {
 		return nil, err
 	}
 	if err := s.Store.AddRole(c.r.Context(), a); err != nil {

@@ -39,7 +39,7 @@ func newService(t testing.TB, change ...func(*Config)) *service {
 	if err != nil {
 		t.Fatal(err)
 	}
-	auth, err := NewAuth(AuthConfig{Token: testToken, Now: c.now})
+	auth, err := NewAuth(AuthConfig{Token: testToken, Now: c.now, ClientCertificates: true})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -144,8 +144,9 @@ func spent(i model.Invitation) error {
 	return nil
 }
 
-// Accept accepts the invitation with a secret for a key. It returns the errors of InvitedBy.
-func (s *Server) Accept(ctx context.Context, secret string, k Key) (model.Invitation, error) {
+// Accept accepts the invitation with a secret for a key. name replaces the invited name, unless it is "".
+// Accept returns the errors of InvitedBy.
+func (s *Server) Accept(ctx context.Context, secret, name string, k Key) (model.Invitation, error) {
 	i, n, err := s.InvitedBy(ctx, secret)
 	if err != nil {
 		return i, err
@@ -156,7 +157,8 @@ func (s *Server) Accept(ctx context.Context, secret string, k Key) (model.Invita
 	if i.Recovery && k.EncryptionKey == "" {
 		return i, errorf(http.StatusBadRequest, model.CodeInvalidContent, "member.encryptionKey", "The invitation is for a member with a recovery share. Send an encryption key too.")
 	}
-	if i, err = s.Store.AcceptInvitation(ctx, sha256.Sum256([]byte(secret)), k.MemberID, k.Certificate, k.EncryptionKey); errors.Is(err, model.ErrInvitationSpent) {
+	i, err = s.Store.AcceptInvitation(ctx, sha256.Sum256([]byte(secret)), name, k.MemberID, k.Certificate, k.EncryptionKey)
+	if errors.Is(err, model.ErrInvitationSpent) {
 		return i, spent(i)
 	}
 	return i, err

@@ -63,7 +63,7 @@ type AccountStore interface {
 	Invitations(ctx context.Context, network string) ([]model.Invitation, error)
 	InvitationWith(ctx context.Context, digest [sha256.Size]byte) (model.Invitation, error)
 	InvitationOf(ctx context.Context, memberID string) (model.Invitation, error)
-	AcceptInvitation(ctx context.Context, digest [sha256.Size]byte, memberID, certificate, encryptionKey string) (model.Invitation, error)
+	AcceptInvitation(ctx context.Context, digest [sha256.Size]byte, name, memberID, certificate, encryptionKey string) (model.Invitation, error)
 	WithdrawInvitation(ctx context.Context, network, id string) error
 
 	// Prune removes old records.

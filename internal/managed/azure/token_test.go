@@ -48,7 +48,7 @@ func (a response) bearer(t *testing.T) []string {
 }
 
 func TestAccessTokensAreLimitedListedAndAudited(t *testing.T) {
-	s := newService(t)
+	s := newService(t, withIssuer)
 	s.makeGroup(t)
 	s.assign(t, "group:ops", "owner", sub)
 	s.assign(t, userBob.Name, "reader", "/")
@@ -116,8 +116,28 @@ func TestInvalidAccessTokens(t *testing.T) {
 	}
 }
 
+// withIssuer lets a server take roles for accounts. No test that uses it sends a token of this issuer.
+func withIssuer(c *Config) { c.Auth.config.Issuer = "https://issuer.invalid" }
+
+func TestRoleIsOnlyForSomebodyWhoCanSignIn(t *testing.T) {
+	s := newService(t, func(c *Config) { c.Auth.config.ClientCertificates = false })
+	for _, principal := range []string{"email:ann@example.com", "group:ops", "oidc:https://issuer.invalid#ann", "cert:ann"} {
+		got := s.want(t, 400, "POST", rolesPath+ownQuery, roleBody(principal, "reader", "/")).body
+		if !strings.Contains(got, "Invite the person") {
+			t.Errorf("%s: got %s, want the way that works", principal, got)
+		}
+	}
+	s.assign(t, "key:a1", "reader", "/")
+	for want, server := range map[string]*service{`["key"]`: s, `["email","group","oidc","cert","key"]`: newService(t, withIssuer)} {
+		got := server.want(t, 200, "GET", rolesPath+ownQuery, "").body
+		if !strings.Contains(got, `"kinds":`+want) {
+			t.Errorf("got %s, want the kinds %s", got, want)
+		}
+	}
+}
+
 func TestOwnersChangeRoles(t *testing.T) {
-	s := newService(t)
+	s := newService(t, withIssuer)
 	anns, bobs := s.assign(t, "group:ops", "owner", "/"), s.assign(t, userBob.Name, "owner", groupPath)
 	s.wantAs(t, userBob, 201, "POST", rolesPath, roleBody("cert:eve", "reader", base+"/bank"))
 	s.wantAs(t, userBob, 400, "POST", rolesPath, roleBody("eve", "reader", groupPath))

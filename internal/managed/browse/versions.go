@@ -29,6 +29,7 @@ type Version struct {
 	Proposer  string     `json:"proposerId"`
 	Endpoints int        `json:"endpoints"` // 0 if the application was removed
 	Digest    string     `json:"digest"`    // equal for versions with the same content
+	Modules   string     `json:"modules"`   // a digest of the modules, which the portal also computes of a proposal
 }
 
 // Bundle is an application as the action set_js_app takes it.
@@ -91,6 +92,7 @@ func (x *Index) version(ctx context.Context, at synod.SeqNo) (Version, error) {
 		return v, err
 	}
 	v.Digest = fmt.Sprintf("%x", sha256.Sum256(text))
+	v.Modules = b.modulesDigest()
 	var decoded proposals.Transaction
 	for _, table := range []string{tables.ProposalsInfo, tables.COSEHistory} {
 		prefix := tablePrefix(kindWrite, table)
@@ -110,6 +112,16 @@ func (x *Index) version(ctx context.Context, at synod.SeqNo) (Version, error) {
 	v.Proposer = string(decoded.Infos[decoded.Accepted].ProposerID)
 	v.At = decoded.Cause().Header.CreatedAt
 	return v, nil
+}
+
+// modulesDigest is modulesDigest of portal/src/changes/rollback.ts.
+func (b Bundle) modulesDigest() string {
+	digests := make([]string, len(b.Modules))
+	for i, m := range b.Modules {
+		digests[i] = fmt.Sprintf("%x", sha256.Sum256([]byte(m["name"]+"\n"+m["module"])))
+	}
+	slices.Sort(digests)
+	return fmt.Sprintf("%x", sha256.Sum256([]byte(strings.Join(digests, ""))))
 }
 
 // Bundle returns the application that was in force after a transaction.

@@ -28,7 +28,7 @@ func TestEndAccessEndsWhatDerivesFromTheKey(t *testing.T) {
 		i := testInvitation(c, member)
 		i.CreatedBy = by
 		must(s.AddInvitation(ctx, i, digest(member)))
-		_, err := s.AcceptInvitation(ctx, digest(member), member, "certificate", "key")
+		_, err := s.AcceptInvitation(ctx, digest(member), "", member, "certificate", "key")
 		must(err, s.AddSession(ctx, Session{ID: member, Principal: KeyPrincipal(member), ExpiresAt: later}),
 			s.AddToken(ctx, AccessToken{ID: member, Owner: KeyPrincipal(member), Scope: bank, ExpiresAt: later}, digest(member)))
 	}

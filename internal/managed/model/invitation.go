@@ -58,9 +58,28 @@ type Invitation struct {
 
 	// The following are of accepted invitations.
 	AcceptedAt    time.Time `json:"acceptedAt,omitzero"`
+	InvitedAs     string    `json:"invitedAs,omitempty"` // the inviter's name for the organisation, if that has chosen another one
 	MemberID      string    `json:"memberId,omitempty"`
 	Certificate   string    `json:"certificate,omitempty"`   // PEM
 	EncryptionKey string    `json:"encryptionKey,omitempty"` // PEM, of a recovery member
+}
+
+// Label names the organisation to those who give roles. The invitee chooses Name, and could choose somebody else's.
+func (i Invitation) Label() string {
+	if i.InvitedAs == "" {
+		return i.Name
+	}
+	return fmt.Sprintf("%s, who goes by %s", i.InvitedAs, i.Name)
+}
+
+// rename gives an invitation the name that its invitee has chosen. "" keeps the name, and so does a replacement of a key.
+func (i *Invitation) rename(name string) error {
+	name = strings.TrimSpace(name)
+	if name == "" || name == i.Name || i.Replaces != "" {
+		return nil
+	}
+	i.Name, i.InvitedAs = name, i.Name
+	return i.Check()
 }
 
 // IsFor reports whether the invitation is to this network, and not to a deleted one with its ID. Times decide
@@ -173,7 +192,7 @@ var ErrInvitationSpent = errors.New("the invitation is no longer open")
 
 // AcceptInvitation accepts the invitation whose secret has a digest, and gives its role to the
 // key. Of several calls, one succeeds; the others return ErrInvitationSpent.
-func (s *Store) AcceptInvitation(ctx context.Context, digest [sha256.Size]byte, memberID, certificate, encryptionKey string) (Invitation, error) {
+func (s *Store) AcceptInvitation(ctx context.Context, digest [sha256.Size]byte, name, memberID, certificate, encryptionKey string) (Invitation, error) {
 	var i Invitation
 	err := s.change(ctx, func(tx *sql.Tx) error {
 		var err error
@@ -182,6 +201,10 @@ func (s *Store) AcceptInvitation(ctx context.Context, digest [sha256.Size]byte, 
 		}
 		if i.State != InvitationOpen {
 			return ErrInvitationSpent
+		}
+		err = i.rename(name)
+		if err != nil {
+			return err
 		}
 		i.State, i.AcceptedAt = InvitationAccepted, s.now().UTC()
 		i.MemberID, i.Certificate, i.EncryptionKey = memberID, certificate, encryptionKey

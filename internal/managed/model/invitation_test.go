@@ -38,7 +38,7 @@ func TestInvitationIsAcceptedOnce(t *testing.T) {
 	results := make([]error, 8)
 	for n := range results {
 		all.Go(func() {
-			_, results[n] = s.AcceptInvitation(t.Context(), digest, strings.Repeat("ab", 31)+string(rune('0'+n))+"0", "certificate", "key") //nolint:gosec // a test's numbers are small
+			_, results[n] = s.AcceptInvitation(t.Context(), digest, "", strings.Repeat("ab", 31)+string(rune('0'+n))+"0", "certificate", "key") //nolint:gosec // a test's numbers are small
 		})
 	}
 	all.Wait()
@@ -112,7 +112,7 @@ func TestInvitationsAreValidatedBoundedAndExpire(t *testing.T) {
 	if i, err := s.InvitationWith(t.Context(), digest); err != nil || i.State != InvitationExpired {
 		t.Errorf("got %+v, %v, want an expired invitation", i, err)
 	}
-	if _, err := s.AcceptInvitation(t.Context(), digest, "m", "c", ""); !errors.Is(err, ErrInvitationSpent) {
+	if _, err := s.AcceptInvitation(t.Context(), digest, "", "m", "c", ""); !errors.Is(err, ErrInvitationSpent) {
 		t.Errorf("got %v, want %v", err, ErrInvitationSpent)
 	}
 	c.move(invitationKept + time.Second)
@@ -165,7 +165,7 @@ func TestInvitationsOfDeletedNetworks(t *testing.T) {
 		if err := s.AddInvitation(t.Context(), testInvitation(c, member), digest); err != nil {
 			t.Fatal(err)
 		}
-		if _, err := s.AcceptInvitation(t.Context(), digest, member, "certificate", "key"); err != nil {
+		if _, err := s.AcceptInvitation(t.Context(), digest, "", member, "certificate", "key"); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -213,7 +213,7 @@ func TestInvitationBelongsToItsNetworkWhateverTheClockSaid(t *testing.T) {
 	i, digest := testInvitation(c, "Contoso"), sha256.Sum256([]byte("secret"))
 	i.Instance = own.Instance()
 	testkit.NoError(t, s.AddInvitation(t.Context(), i, digest))
-	i = testkit.Must(s.AcceptInvitation(t.Context(), digest, "member", "certificate", "key"))
+	i = testkit.Must(s.AcceptInvitation(t.Context(), digest, "", "member", "certificate", "key"))
 	want := func(n Network, count int) {
 		t.Helper()
 		testkit.NoError(t, s.ForgetInvitations(t.Context(), []Network{n}))

@@ -97,6 +97,23 @@ func (p *Portal) liveProposals(ctx context.Context, n model.Network) ([]decision
 	return p.c.Decisions.Live(ctx, n.Instance(), c)
 }
 
+type knownNames struct {
+	Names map[string]string `json:"names"` // by ID
+}
+
+// knownNames responds with the names of members and users, also of former ones.
+func (p *Portal) knownNames(_ http.ResponseWriter, r *http.Request) (*knownNames, error) {
+	n, _, err := p.indexed(r)
+	if err != nil {
+		return nil, err
+	}
+	names, err := p.c.Decisions.Names(r.Context(), n.Instance())
+	if err != nil {
+		return nil, err
+	}
+	return &knownNames{names}, nil
+}
+
 type proposalHistory struct {
 	Changes  []propdiff.Fact    `json:"changes"`
 	Events   []decisions.Event  `json:"events"`

@@ -62,7 +62,7 @@ func (p *Portal) keyHolder(r *http.Request, in *credentials) (who azure.Principa
 	}
 	who = key.Principal()
 	if in.Invitation != "" {
-		i, err = p.acceptFor(r.Context(), in.Invitation, key, who.Name)
+		i, err = p.acceptFor(r.Context(), in.Invitation, in.Name, key, who.Name)
 		return who, i, err
 	}
 	if err := p.checkHasRole(r.Context(), who); err != nil {
@@ -84,8 +84,8 @@ func (p *Portal) checkHasRole(ctx context.Context, who azure.Principal) error {
 }
 
 // acceptFor accepts an invitation for a key, and records in the audit log who has done that.
-func (p *Portal) acceptFor(ctx context.Context, secret string, key azure.Key, by string) (model.Invitation, error) {
-	i, err := p.c.ARM.Accept(ctx, secret, key)
+func (p *Portal) acceptFor(ctx context.Context, secret, name string, key azure.Key, by string) (model.Invitation, error) {
+	i, err := p.c.ARM.Accept(ctx, secret, name, key)
 	result := strconv.Itoa(http.StatusOK)
 	refused := azure.ErrorOf(err)
 	if refused != nil {
@@ -129,7 +129,7 @@ func (p *Portal) acceptPublicKeys(w http.ResponseWriter, r *http.Request) error 
 		if known {
 			return &problem{http.StatusConflict, "KeyInUse", "This key has a role on the managed service already, so it must sign to accept. Use the command line."}
 		}
-		_, err = p.acceptFor(r.Context(), in.Invitation, key, "holder of the link")
+		_, err = p.acceptFor(r.Context(), in.Invitation, "", key, "holder of the link")
 		return err
 	})
 	if err == nil {

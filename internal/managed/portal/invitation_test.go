@@ -290,3 +290,25 @@ func TestOperatorAsksWhoHasAccessOnlyForMembers(t *testing.T) {
 		}
 	}
 }
+
+func TestInviteeChoosesItsName(t *testing.T) {
+	s := newService(t, nil)
+	owner := s.signIn()
+	secret, _ := s.invite(owner, `{"name":"Contoso"}`)
+	key := newBrowserKey(t)
+	accept := func(status int, name string) {
+		in := map[string]any{"invitation": secret, "name": name, "member": key.prove(t, s.url, s.challenge())}
+		s.want(status, "POST", "/portal/v1/session", body(t, in), "Origin", s.url, "Content-Type", "application/json")
+	}
+	accept(http.StatusBadRequest, strings.Repeat("a", 101))
+	accept(http.StatusOK, " Contoso Bank ")
+	for path, want := range map[string]string{
+		invitationsPath: `"name":"Contoso Bank"`,
+		"/portal/v1/arm/providers/Microsoft.ConfidentialLedger/roleAssignments": `"name":"Contoso, who goes by Contoso Bank"`,
+	} {
+		got := s.want(http.StatusOK, "GET", path+"?api-version="+azure.OwnVersion, "", "Cookie", owner)
+		if !strings.Contains(got, want) {
+			t.Errorf("got %s, want %#q in it", got, want)
+		}
+	}
+}

@@ -114,6 +114,7 @@ func (p *Portal) sessionRoutes() map[string]handler {
 
 		"GET " + network + "/governance":              returns(p.governance).withQuery("before", "fold", "state", "text"),
 		"GET " + network + "/governance/export":       streams("*/*", p.exportGovernance).withQuery("format", "proposal"),
+		"GET " + network + "/governance/names":        returns(p.knownNames),
 		"GET " + network + "/governance/votes":        ofNetwork(p, p.openVotes),
 		"GET " + network + "/governance/{id}":         returns(p.proposalHistory),
 		"GET " + network + "/governance/{id}/preview": ofNetwork(p, p.previewOf),

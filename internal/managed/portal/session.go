@@ -110,6 +110,7 @@ type credentials struct {
 	Token       string          `json:"token,omitempty"`       // bearer token
 	Member      *azure.KeyProof `json:"member,omitempty"`      // a member's key
 	Invitation  string          `json:"invitation,omitempty"`  // the secret of an invitation, which the member's key accepts
+	Name        string          `json:"name,omitempty"`        // with an invitation: the name under which the invitee joins
 	Returned    *returned       `json:"returned,omitempty"`    // from the issuer
 	Certificate bool            `json:"certificate,omitempty"` // the client certificate of the request
 	Key         string          `json:"key,omitempty"`         // the session's key

@@ -206,7 +206,7 @@ func (s *Server) open(ctx context.Context, r *running) (*tls.Config, error) {
 	auth, err := azure.NewAuth(azure.AuthConfig{
 		SignIn: signIn, CLIClientID: s.Config.OIDC.CLIClientID, CLIClientSecret: s.Config.OIDC.CLIClientSecret, Client: toIssuer,
 		Token: r.token, Issuer: s.Config.OIDC.Issuer, Audience: s.Config.OIDC.Audience, GroupsClaim: s.Config.OIDC.GroupsClaim, Now: time.Now,
-		Serves: func(host string) bool { return credentials.ServesHost(config, host) },
+		Serves: func(host string) bool { return credentials.ServesHost(config, host) }, ClientCertificates: s.Config.TLS.ClientCA != "",
 	})
 	if err != nil {
 		return nil, err

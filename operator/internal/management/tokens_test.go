@@ -17,7 +17,7 @@ func TestTokenWorksUntilRevoked(t *testing.T) {
 	automation.token = fmt.Sprint(made["token"])
 	automation.want(201, "PUT", group+groupVersion, `{"location":"westeurope"}`)
 	automation.want(403, "PUT", group+"2"+groupVersion, `{"location":"westeurope"}`)
-	automation.want(201, "POST", own+"roleAssignments"+ownVersion, `{"principal":"cert:ann","role":"reader","scope":"`+group+`"}`)
+	automation.want(201, "POST", own+"roleAssignments"+ownVersion, `{"principal":"key:ann","role":"reader","scope":"`+group+`"}`)
 	s.want(204, "DELETE", fmt.Sprint(own, "accessTokens/", made["id"], ownVersion), "")
 	automation.want(401, "GET", group+groupVersion, "")
 }

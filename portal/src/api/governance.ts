@@ -37,6 +37,9 @@ export async function decision(n: string, id: string) {
   return r.body
 }
 
+// knownNames returns the names of members and users by ID, also of former ones.
+export const knownNames = async (n: string) => (await request<schema.KnownNames>('GET', `${at(n)}/names`)).body.names
+
 export type Preview = schema.PreviewView
 
 // previewOf returns what an open proposal would change now.

@@ -41,9 +41,9 @@ export async function prove(key: Held): Promise<schema.KeyProof> {
 }
 
 // signInWithKey signs in with a member's key of this browser. With the secret of an invitation, the
-// key accepts it first.
-export async function signInWithKey(key: Held, invitation?: string): Promise<void> {
-  await open({ invitation, member: await prove(key) })
+// key accepts it first: under name, or else under the invited name.
+export async function signInWithKey(key: Held, invitation?: string, name?: string): Promise<void> {
+  await open({ invitation, name, member: await prove(key) })
 }
 
 // inviteOwnKey lets a founder's key sign in. As an invitation, its role is that of every member, and

@@ -56,7 +56,7 @@ export function Palette({
   }
   if (signedIn) {
     items.push(to('Networks', 'all', '/networks'))
-    if (data && !data.refused.write) items.push(to('Create a network', 'action', '/networks/new'))
+    if (data && !data.refused.write) items.push(to('Create a network', 'action', '/new-network'))
     items.push(
       to('Alerts', 'notifications', '/alerts'),
       to('People and access', 'roles, access tokens', '/people'),

@@ -17,7 +17,7 @@ export function Shell({ children, signedIn, shown }: { children: ReactNode; sign
   const [help, setHelp] = useState(false)
   const main = useRef<HTMLElement>(null)
   const name = /^\/networks\/([^/]+)/.exec(path)?.[1]
-  const network = name && name !== 'new' ? decodeURIComponent(name) : undefined
+  const network = name && decodeURIComponent(name)
   const inside = shown ?? signedIn
   const { data } = useQuery({
     queryKey: ['network', network?.toLowerCase()],

@@ -1,6 +1,6 @@
 import { afterEach, expect, test, vi } from 'vitest'
 import { currentApp } from './app_changes'
-import { currentBundle } from './bundle'
+import { bundleOf, currentBundle } from './bundle'
 
 vi.stubGlobal('localStorage', { getItem: () => null })
 afterEach(() => vi.restoreAllMocks())
@@ -38,4 +38,28 @@ test('rows that nodes do not use hide none that run', async () => {
   const modules = { '/a.js': 'runs', 'a.js': 'unused' }
   vi.spyOn(globalThis, 'fetch').mockResolvedValue(Response.json({ endpoints, modules }))
   expect(await currentApp('bank')).toMatchObject({ endpoints: { 'GET /a': { open: true } }, files: { 'a.js': 'runs' } })
+})
+
+const metadata = { endpoints: { '/a': { get: {} } } }
+const modules = [{ name: 'a.js', module: '' }]
+
+test.each([
+  null,
+  false,
+  '',
+  [[]],
+  { actions: [null] },
+  { metadata: null, modules },
+  { metadata: { endpoints: { '/a': null } }, modules },
+  { metadata: { endpoints: { '/a': { get: null } } }, modules },
+  { metadata: { endpoints: { '/a': { get: { authn_policies: 'jwt' } } } }, modules },
+  { metadata, modules: [null] },
+  { metadata, modules: [{ name: 1, module: '' }] },
+])('a file with %j is called no bundle', file => {
+  expect(() => bundleOf(file)).toThrow('The file is not a bundle')
+})
+
+test('a bundle is read alone, and from a proposal', () => {
+  const bundle = { metadata, modules }
+  expect([bundleOf(bundle), bundleOf({ actions: [{ args: { bundle } }] })]).toEqual([bundle, bundle])
 })

@@ -14,16 +14,17 @@ export interface Endpoint {
   handler: string
   writes: boolean
   access: string
+  takesCertificate: boolean // a user's, without a signed message
 }
 
-interface Bundle {
-  metadata?: { endpoints?: Record<string, Record<string, Record<string, unknown>>> }
-  modules?: { name: string; module: string }[]
+export interface Bundle {
+  metadata: { endpoints: Record<string, Record<string, Record<string, unknown>>> }
+  modules: { name: string; module: string }[]
 }
 
 export function modulesOf(b: unknown): Record<string, string> {
   const name = (s: string) => (s.startsWith('/') ? s : `/${s}`)
-  return Object.fromEntries(((b as Bundle | undefined)?.modules ?? []).map(m => [name(m.name), m.module]))
+  return Object.fromEntries(((b as Partial<Bundle> | undefined)?.modules ?? []).map(m => [name(m.name), m.module]))
 }
 
 const line = (path: string, method: string, e: Record<string, unknown>) => {
@@ -32,7 +33,7 @@ const line = (path: string, method: string, e: Record<string, unknown>) => {
 }
 
 export function endpointsOf(b: unknown): string[] {
-  const all = (b as Bundle | undefined)?.metadata?.endpoints ?? {}
+  const all = (b as Partial<Bundle> | undefined)?.metadata?.endpoints ?? {}
   return Object.entries(all)
     .flatMap(([path, methods]) => Object.entries(methods).map(([m, e]) => line(path, m, e)))
     .sort()
@@ -50,7 +51,7 @@ const callers: Record<string, string> = {
 
 // listOf returns the endpoints of a bundle, with the callers that their policies allow.
 export function listOf(b: unknown): Endpoint[] {
-  const all = (b as Bundle | undefined)?.metadata?.endpoints ?? {}
+  const all = (b as Partial<Bundle> | undefined)?.metadata?.endpoints ?? {}
   return Object.entries(all)
     .flatMap(([path, methods]) =>
       Object.entries(methods).map(([method, e]) => {
@@ -63,6 +64,7 @@ export function listOf(b: unknown): Endpoint[] {
           access:
             policies.map(p => (typeof p === 'string' ? (callers[p] ?? p) : 'several proofs at once')).join(' or ') ||
             'anybody',
+          takesCertificate: policies.includes('user_cert') || policies.includes('any_cert'),
         }
       }),
     )
@@ -98,17 +100,33 @@ export async function currentBundle(n: string): Promise<Parts> {
   return { modules, endpoints: endpointsOf(bundle), list: listOf(bundle) }
 }
 
+const isObject = (v: unknown): v is Record<string, unknown> => !!v && typeof v === 'object' && !Array.isArray(v)
+const isObjectOf = (v: unknown, fits: (value: unknown) => boolean) => isObject(v) && Object.values(v).every(fits)
+const isEndpoint = (e: unknown) => isObject(e) && Array.isArray(e.authn_policies ?? e.authnPolicies ?? [])
+const isModule = (m: unknown) => isObject(m) && typeof m.name === 'string' && typeof m.module === 'string'
+
+export const isBundle = (b: unknown): b is Bundle =>
+  isObject(b) &&
+  isObject(b.metadata) &&
+  isObjectOf(b.metadata.endpoints, methods => isObjectOf(methods, isEndpoint)) &&
+  Array.isArray(b.modules) &&
+  b.modules.every(isModule)
+
+// bundleOf takes the JSON of a file with a bundle, or with a proposal that deploys one.
+export function bundleOf(file: unknown): Bundle {
+  const bundle = (file as { actions?: { args?: { bundle?: unknown } }[] } | null)?.actions?.[0]?.args?.bundle ?? file
+  if (isBundle(bundle)) return bundle
+  throw new Error(
+    `The file is not a bundle: expected {"metadata": {"endpoints": …}, "modules": [{"name", "module"}]}. To make a bundle of the directory app, run: ${buildApp()}`,
+  )
+}
+
 // checkBundle returns the reasons why a bundle cannot run. application is the kind that the nodes report.
-export function checkBundle(b: unknown, application?: string): string[] {
+export function checkBundle(bundle: Bundle, application?: string): string[] {
   if (application === 'native')
     return ['The nodes run a native application, so they cannot run a bundle. A proposal would have no effect.']
-  const bundle = b as Bundle
-  if (!bundle?.metadata?.endpoints || !Array.isArray(bundle.modules))
-    return [
-      `Not a bundle: expected {"metadata": {"endpoints": …}, "modules": [{"name", "module"}]}. To make a bundle of the directory app, run: ${buildApp()}`,
-    ]
   const out: string[] = []
-  const modules = modulesOf(b)
+  const modules = modulesOf(bundle)
   for (const [path, methods] of Object.entries(bundle.metadata.endpoints)) {
     for (const [method, e] of Object.entries(methods)) {
       const module = String(e.js_module ?? '')

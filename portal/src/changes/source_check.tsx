@@ -5,6 +5,7 @@ import { hex } from '../crypto/bytes'
 import { useDerived } from '../ui/derived'
 import { Cli, Field } from '../ui/ui'
 import type { Notes } from './notes'
+import type { Rollback } from './rollback'
 import { SourceStatus } from './source_status'
 import { modulesCode, proposalCode, type Texts } from './source'
 
@@ -13,6 +14,7 @@ export interface Submitted {
   url?: string // of the network
   text: string
   notes?: Notes
+  rollback?: Rollback
 }
 
 const CODES_MAX = 200 // that this browser remembers
@@ -52,7 +54,7 @@ export function SourceCheck({ proposal, now, next }: { proposal: Submitted; now?
   }
   return (
     <>
-      {notes?.source !== 'differs' && <SourceStatus notes={notes} own={verified} />}
+      {notes?.source !== 'differs' && <SourceStatus notes={notes} own={verified} rollback={proposal.rollback} />}
       {(verified || notes?.source === 'verified') && doubtful && (
         <p className="muted">
           You have not verified the source of the present application. If that is false, the difference hides changes.
@@ -90,7 +92,10 @@ export function SourceCheck({ proposal, now, next }: { proposal: Submitted; now?
 }
 
 // SourceReminder repeats the status in the dialog of a vote.
-export function SourceReminder({ text, notes, accepting }: { text: string; notes?: Notes; accepting: boolean }) {
+export function SourceReminder({
+  text,
+  ...status
+}: Pick<Submitted, 'text' | 'notes' | 'rollback'> & { accepting: boolean }) {
   const code = useDerived(() => proposalCode(ownChallenge(), text), [text]).value
-  return <SourceStatus notes={notes} own={!!code && keptCodes().includes(code)} accepting={accepting} />
+  return <SourceStatus {...status} own={!!code && keptCodes().includes(code)} />
 }

@@ -3,6 +3,7 @@ import type { Note } from '../trust/tasks'
 import { Mark, Notice, plain, shorten } from '../ui/ui'
 import { lineOf } from '../titles'
 import type { Notes } from './notes'
+import { versionWords, type Rollback } from './rollback'
 
 export function Author({ note, doubt }: { note: Note; doubt?: string }) {
   const signed = `signed by the ${note.ci ? 'CI key' : 'key'} of member ${shorten(note.member_id)}`
@@ -51,11 +52,30 @@ export const Differs = ({ notes }: { notes: Notes }) => (
   </Notice>
 )
 
-// own says that this member has entered its verification code. Each honest proposal begins unverified, so
-// that is a warning only when the member is about to accept it.
-export function SourceStatus({ notes, own, accepting }: { notes?: Notes; own: boolean; accepting?: boolean }) {
+interface Props {
+  notes?: Notes
+  own: boolean // this member has entered its verification code
+  accepting?: boolean
+  rollback?: Rollback
+}
+
+// Each honest proposal begins unverified, so that is a warning only when the member is about to accept it.
+export function SourceStatus({ notes, own, accepting, rollback }: Props) {
   if (!notes) return <p className="muted">Reading the members’ statements on the source…</p>
   if (notes.source === 'differs') return <Differs notes={notes} />
+  if (rollback && !own && notes.source !== 'verified')
+    return (
+      <Notice tone="info">
+        <b>
+          This is {versionWords(rollback)} again <Mark kind="reported" text="the number of the version" />
+        </b>
+        <p>
+          This browser has verified that the service deployed exactly this bundle before, in transaction{' '}
+          {plain(rollback.tx)}.
+        </p>
+        <Statements notes={notes} />
+      </Notice>
+    )
   if (own || notes.source === 'verified')
     return (
       <Notice tone="healthy">

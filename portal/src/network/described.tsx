@@ -9,6 +9,7 @@ import { replacementTitle } from '../replacement'
 import { summaryOf } from '../summary'
 import { isKnown, lineOf, sentenceOf, titleOf } from '../titles'
 import { Mark, plain } from '../ui/ui'
+import { namesSomebody, useNames } from './names'
 import { replacementAsShown, useReplacement } from './replacement'
 
 let last: { constitution: string; read: Descriptions } | undefined // each row of a proposal asks
@@ -27,7 +28,7 @@ export const DescribedMark = () => <Mark kind="reported" text="the present const
 
 interface Named {
   network: string
-  names?: Record<string, string>
+  names?: Record<string, string> // beside those of useNames
 }
 
 export const ActionsTitle = (props: Named & { actions: Action[] }) => useActionsTitle(props)
@@ -48,8 +49,9 @@ export function titleAsShown({ network, actions, names }: Named & { actions: Act
 export function useActionsTitle({ network, actions, names }: Named & { actions: Action[] }) {
   const { data, isLoading } = useDescriptions(network, !actions.every(a => isKnown(a.name)))
   const replacement = useReplacement(network, actions)
+  const known = useNames(network, actions.some(namesSomebody))
   if (isLoading || replacement.isLoading) return 'Reading the proposal…'
-  const { title, described } = describe(actions, names, data, replacement.data?.found)
+  const { title, described } = describe(actions, { ...known, ...names }, data, replacement.data?.found)
   if (!described) return title
   return (
     <>
@@ -63,7 +65,8 @@ export function ActionHeading({ network, action, names }: Named & { action: Acti
   const known = isKnown(action.name)
   const { data, isLoading } = useDescriptions(network, !known)
   const description = data?.get(action.name)
-  const sentence = sentenceOf(action, names, data)
+  const others = useNames(network, namesSomebody(action))
+  const sentence = sentenceOf(action, { ...others, ...names }, data)
   if (known)
     return (
       <span>

@@ -3,7 +3,7 @@ import { buildApp } from '../commands'
 import { certificatesIn, encryptionKeyIn, readPublicKeys } from '../crypto/public_files'
 import { readText } from '../crypto/textfile'
 import type { Action } from '../intents'
-import { checkBundle } from '../changes/bundle'
+import { bundleOf, checkBundle } from '../changes/bundle'
 import type { Part, Present } from './present'
 import { readReason, type Reason } from '../reason'
 import { Reader, entriesOf, jsonIn, type Values } from './values'
@@ -162,8 +162,7 @@ function keySetIn(text: string): unknown {
 }
 
 function bundleIn(text: string): unknown {
-  const file = jsonIn(text) as { actions?: { args?: { bundle?: unknown } }[] } | null
-  const bundle = file?.actions?.[0]?.args?.bundle ?? file
+  const bundle = bundleOf(jsonIn(text))
   const [fault] = checkBundle(bundle)
   if (fault) throw new Error(fault)
   return bundle
@@ -179,7 +178,7 @@ function actionsIn(text: string): Action[] {
 }
 
 function reasonIn(text: string): Reason | undefined {
-  const given = (jsonIn(text) as { reason?: unknown }).reason
+  const given = (jsonIn(text) as { reason?: unknown } | null)?.reason
   const reason = readReason(given)
   if (given !== undefined && !reason)
     throw new Error('The reason is empty or not valid. Remove it here, and add it when you sign.')

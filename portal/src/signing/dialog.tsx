@@ -43,6 +43,9 @@ interface Props {
   pending?: boolean // the message may get more actions, so its consequence is not known yet
   reason?: Reason // with which the fields begin
   only?: string // the one member who can sign it
+  except?: string[] // the members who cannot sign it
+  // tooLate takes the place of the message, once the proposal that it is about has ended.
+  tooLate?: (memberId: string) => ReactNode
   anyStatus?: boolean // also members who are not active yet
   names?: Record<string, string> // of users and members by ID, as the server reports them
   // keyArgument is for a proposal that the page has written without any input from others. It names the argument that has
@@ -78,13 +81,15 @@ function Signing({
   pending,
   reason,
   only,
+  except,
+  tooLate,
   anyStatus,
   names,
   keyArgument,
   subject,
   onConfirmed,
 }: Props) {
-  const by = useSigner(network, only, anyStatus)
+  const by = useSigner(network, only, anyStatus, except)
   const { memberId, certificate, curve, key } = by.signer
   const unlocking = useUnlock(key)
   const [made, setMade] = useState<{ signature: Bytes; of: Prepared }>() // elsewhere
@@ -152,6 +157,8 @@ function Signing({
       else setUnlisted(r)
     } catch (e) {
       setUnvoted(proposed)
+      // The proposal may have ended, which the page then explains.
+      if (p.message.proposalId) void queries.invalidateQueries({ queryKey: ['network', network.toLowerCase()] })
       const at = timeNeeded(e, p.message.createdAt!)
       if (at) setTries(tries + 1)
       setError(
@@ -186,6 +193,18 @@ function Signing({
         <div className="row end">
           <Button kind="primary" onPress={() => finish(unvoted)}>
             Continue
+          </Button>
+        </div>
+      </>
+    )
+
+  if (tooLate && !busy && !finished)
+    return (
+      <>
+        <Notice tone="info">{tooLate(memberId)}</Notice>
+        <div className="row end">
+          <Button kind="primary" onPress={onClose}>
+            Close
           </Button>
         </div>
       </>

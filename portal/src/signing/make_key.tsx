@@ -39,12 +39,14 @@ export function MakeKey({
   network,
   onDone,
   name: given,
+  isNameFixed,
   recovery: asked,
   done,
 }: {
   network: string
   onDone: (m: Made, name: string) => void
   name?: string
+  isNameFixed?: boolean // a new key of a member keeps that member's name
   recovery?: boolean // whether to create an encryption key; the user chooses if it is undefined
   done?: string // the button that creates the key
 }) {
@@ -67,7 +69,9 @@ export function MakeKey({
         </p>
       ) : (
         <>
-          <Field label="Member name" value={name} onChange={setName} hint="The name that other members see" />
+          {!isNameFixed && (
+            <Field label="Member name" value={name} onChange={setName} hint="The name that other members see" />
+          )}
           {asked === undefined && (
             <Check value={recovery} onChange={setRecovery}>
               Recovery member: also create an encryption key, and hold a recovery share

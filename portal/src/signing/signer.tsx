@@ -29,12 +29,15 @@ export interface Signers {
 }
 
 // useSigner returns the chosen signer and the choices: active members, or only one of them.
-// With anyStatus, members that are not active yet can sign too.
-export function useSigner(network: string, only?: string, anyStatus?: boolean): Signers {
+// With anyStatus, members that are not active yet can sign too. Those in except cannot.
+export function useSigner(network: string, only?: string, anyStatus?: boolean, except: string[] = []): Signers {
   const { held, members, loaded, error } = useMembers(network)
   const [choice, choose] = useState('')
   const [member, chooseMember] = useState('')
-  const able = members.filter(m => (!only || m.memberId === only) && (anyStatus || m.status === 'Active'))
+  const [excluded] = useState(except) // the signer must stay when its own message adds it to the list
+  const able = members.filter(
+    m => (!only || m.memberId === only) && !excluded.includes(m.memberId) && (anyStatus || m.status === 'Active'),
+  )
   const keys = held.filter(k => able.some(m => m.memberId === k.memberId))
   const people = able
     .filter(m => !isOperator(m))

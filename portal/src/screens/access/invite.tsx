@@ -58,15 +58,17 @@ export function Invite({ hash, onDone }: { hash: string; onDone: () => void }) {
     retry: false,
     staleTime: Number.POSITIVE_INFINITY,
   })
-  const join = async (memberId: string, madeHere = false) => {
+  // typedName is that of a key which this page has just created.
+  const join = async (memberId: string, typedName?: string) => {
     setError(undefined)
     try {
       const key = (await db.keys()).find(k => k.memberId === memberId)!
-      await people.signInWithKey(key, secret)
-      const { network, name, role, recovery, replaces } = q.data!
+      await people.signInWithKey(key, secret, typedName)
+      const { network, role, recovery, replaces } = q.data!
+      const name = typedName ?? q.data!.name
       if (role === 'member')
         await db.putDraft(acceptedAt(network), { memberId, name, recovery, replaces } satisfies Accepted)
-      if (role === 'member' && madeHere) await allowActivation(network, [memberId])
+      if (role === 'member' && typedName !== undefined) await allowActivation(network, [memberId])
       sessionStorage.removeItem(STORE)
       onDone()
       go(`/networks/${q.data!.network}${q.data!.role === 'member' ? '/members' : ''}`)
@@ -160,9 +162,10 @@ export function Invite({ hash, onDone }: { hash: string; onDone: () => void }) {
           <MakeKey
             network={i.network.toLowerCase()}
             name={i.name}
+            isNameFixed={!!i.replaces}
             recovery={i.recovery}
             done={i.replaces ? 'Create the new key' : 'Accept the invitation'}
-            onDone={m => void join(m.memberId, true)}
+            onDone={(m, name) => void join(m.memberId, name)}
           />
           <p className="small muted">
             Do you already have a key?{' '}

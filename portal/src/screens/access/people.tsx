@@ -1,11 +1,12 @@
 // People and access: who has which role on the managed service.
 import { useQuery } from '@tanstack/react-query'
 import { useState } from 'react'
+import { Link } from 'wouter'
 import * as access from '../../api/access'
 import { nameOf } from '../../api/people'
 import { queries } from '../../api/live'
 import { FormDialog, Select } from '../../ui/form'
-import { Button, EmptyState, Facts, Field, Loading, Panel, ProblemView, Table, Title, plain } from '../../ui/ui'
+import { Button, EmptyState, Facts, Field, Loading, Notice, Panel, ProblemView, Table, Title, plain } from '../../ui/ui'
 import { GrantFields, roles, scopeWords } from './grant'
 import { Tokens } from './tokens'
 
@@ -98,7 +99,9 @@ export function People() {
           </Panel>
         </>
       )}
-      {adding && owned.length > 0 && <GiveRole all={all} owned={owned} onClose={() => setAdding(false)} />}
+      {adding && owned.length > 0 && (
+        <GiveRole all={all} owned={owned} usable={q.data!.kinds} onClose={() => setAdding(false)} />
+      )}
       {removing && (
         <FormDialog
           title={`Remove a role of ${who(removing)}?`}
@@ -123,13 +126,23 @@ export function People() {
   )
 }
 
-function GiveRole({ all, owned, onClose }: { all: access.Assignment[]; owned: access.Grant[]; onClose: () => void }) {
-  const [chosen, setChosen] = useState('email') // a kind, or a known principal
+interface GiveRoleProps {
+  all: access.Assignment[]
+  owned: access.Grant[]
+  usable: string[] // the kinds of principals that can sign in at this server
+  onClose: () => void
+}
+
+function GiveRole({ all, owned, usable, onClose }: GiveRoleProps) {
+  const offered = Object.entries(kinds).filter(([value]) => usable.includes(value))
+  const [chosen, setChosen] = useState(offered[0]?.[0] ?? 'key') // a kind, or a known principal
   const [typed, setTyped] = useState('')
   const [grant, setGrant] = useState<access.Grant>({ role: 'reader', scope: owned[0]!.scope })
   const kind = kinds[chosen]
   const name = typed.trim().replace(/^(\w+):/, (prefix, word) => (word === chosen ? '' : prefix)) // refusals show the prefix too
-  const known = [...new Map(all.map(a => [a.principal, a])).values()]
+  const known = [...new Map(all.map(a => [a.principal, a])).values()].filter(a =>
+    usable.includes(a.principal.split(':')[0]!),
+  )
   return (
     <FormDialog
       title="Give a role"
@@ -138,12 +151,21 @@ function GiveRole({ all, owned, onClose }: { all: access.Assignment[]; owned: ac
       send={() => access.addRole(kind ? `${chosen}:${name}` : chosen, grant).then(refresh)}
       onClose={onClose}
     >
+      {!usable.includes('email') && (
+        <Notice tone="info">
+          <p>
+            This server has no single sign-on, so an e-mail address cannot sign in. To let somebody new in, open a{' '}
+            <Link href="/networks">network</Link>, and choose <i>Invite organisation</i> under <i>Members</i>. Once they
+            have accepted, you can choose them here.
+          </p>
+        </Notice>
+      )}
       <Select
         label="Who"
         value={chosen}
         onChange={setChosen}
         options={[
-          ...Object.entries(kinds).map(([value, k]) => ({ value, name: `Somebody new, by ${k.name.toLowerCase()}` })),
+          ...offered.map(([value, k]) => ({ value, name: `Somebody new, by ${k.name.toLowerCase()}` })),
           ...known.map(a => ({ value: a.principal, name: `${who(a)} (${knownBy(a.principal)})` })),
         ]}
       />

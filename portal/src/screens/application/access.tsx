@@ -270,6 +270,7 @@ function TokenVerdict({ token, jwk }: { token: string; jwk?: JWK }) {
     const [h, c] = token.replace(/^Bearer\s+/i, '').split('.')
     head = JSON.parse(text(unbase64(h!)))
     claims = JSON.parse(text(unbase64(c!)))
+    if (!head || !claims) throw new Error('A part is null.')
   } catch {
     return <p className="error">Not a JSON Web Token. Paste its three parts, separated by dots.</p>
   }

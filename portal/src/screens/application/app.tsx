@@ -20,7 +20,7 @@ import {
   bytes,
   plain,
 } from '../../ui/ui'
-import { checkBundle, currentBundle, endpointsOf, modulesOf } from '../../changes/bundle'
+import { bundleOf, checkBundle, currentBundle, endpointsOf, modulesOf, type Bundle } from '../../changes/bundle'
 import { filesOf } from '../../changes/app_changes'
 import { AppDiff, Origin } from '../../changes/app_diff'
 import { FullText, LoadFaults, Migration } from '../../changes/changes'
@@ -67,7 +67,7 @@ export function AppPage({ n }: PageProps) {
     queryKey: [...key, 'application'],
     queryFn: async () => (await api.node<{ application?: string }>(n.name, 'node/version')).body.application ?? '',
   }).data
-  const [bundle, setBundle] = useState<unknown>()
+  const [bundle, setBundle] = useState<Bundle>()
   const [problem, setProblem] = useState('')
   const [signing, setSigning] = useState(false)
   const faults = bundle ? checkBundle(bundle, application) : []
@@ -91,12 +91,10 @@ export function AppPage({ n }: PageProps) {
     setFiles(count => count + 1)
     if (!f) return
     try {
-      const parsed = JSON.parse(await readText(f)) as { actions?: { args?: { bundle?: unknown } }[] }
-      setBundle(parsed.actions?.[0]?.args?.bundle ?? parsed)
+      setBundle(bundleOf(JSON.parse(await readText(f))))
     } catch (e) {
-      setProblem(
-        `Cannot read the bundle: ${(e instanceof Error ? e.message : String(e)).replace(/\.$/, '')}. To make a bundle of the directory app, run: ${commands.buildApp()}`,
-      )
+      const why = e instanceof SyntaxError ? `The file is not JSON: ${e.message}.` : (e as Error).message
+      setProblem(plain(`Cannot read ${f.name}. ${why}`))
     }
   }
   return (

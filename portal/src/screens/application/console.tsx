@@ -5,11 +5,13 @@ import { Link } from 'wouter'
 import { Problem } from '../../api/http'
 import * as api from '../../api/portal'
 import { call } from '../../call/call'
+import { adviceOnRefusal, signsByDefault } from '../../call/defaults'
 import { callOnce, callWithoutRetry } from '../../call/once'
 import { callOf, operationsOf, type Form, type Operation } from '../../call/openapi'
 import { signMessage } from '../../call/signed'
 import { callEndpoint } from '../../commands'
 import { text, utf8 } from '../../crypto/bytes'
+import type { Held } from '../../crypto/keys'
 import { Picker, useParameters } from '../../ui/picker'
 import { Button, Check, Cli, EmptyState, Field, Loading, Panel, ProblemView, Title, plain } from '../../ui/ui'
 import { endpointsOf, listOf, type Endpoint } from '../../changes/bundle'
@@ -139,20 +141,24 @@ interface ExchangeProps {
 }
 
 function Exchange({ page, o, endpoint, caller, form, onChange }: ExchangeProps) {
-  const [message, setMessage] = useState({ signed: o.schemes.includes('user_cose_sign1'), type: '', prefix: 'ccf.msg' })
+  const [message, setMessage] = useState({ signed: signsByDefault(o, endpoint), type: '', prefix: 'ccf.msg' })
   const { key } = caller
   const takesToken = o.schemes.includes('jwt')
   const sent = useMutation({
     gcTime: 0,
     networkMode: 'always', // never sent later by itself
-    mutationFn: async () => {
+    mutationFn: async (signer?: Held) => {
       const c = callOf(o, form)
       if (key) await askToUnlock(key)
       const payload = c.body
       const token = caller.token.trim().replace(/^Bearer\s+/i, '')
       if (takesToken && token) c.headers.push(['authorization', `Bearer ${token}`])
-      if (message.signed && key) {
-        c.body = await signMessage(privateKeys(key).signer, key.memberId, { ...message, createdAt: now(), payload })
+      if (signer) {
+        c.body = await signMessage(privateKeys(signer).signer, signer.memberId, {
+          ...message,
+          createdAt: now(),
+          payload,
+        })
         c.headers.push(['content-type', 'application/cose'])
       }
       // A developer wants to see a read's 202 or 503, which a client would wait out.
@@ -162,7 +168,7 @@ function Exchange({ page, o, endpoint, caller, form, onChange }: ExchangeProps) 
   })
   const send = (e: React.SyntheticEvent) => {
     e.preventDefault()
-    if (!sent.isPending) sent.mutate()
+    if (!sent.isPending) sent.mutate(message.signed ? key : undefined)
   }
   const set = (changes: Partial<Form>) => onChange({ ...form, ...changes })
   return (
@@ -249,7 +255,12 @@ function Exchange({ page, o, endpoint, caller, form, onChange }: ExchangeProps) 
       </Panel>
       <section className="stack wide" aria-label="Result" aria-live="polite">
         {sent.data ? (
-          <ResponseView {...page} response={sent.data} endpoint={o.id} />
+          <ResponseView
+            {...page}
+            response={sent.data}
+            endpoint={o.id}
+            refusalAdvice={adviceOnRefusal(!!sent.variables, endpoint)}
+          />
         ) : (
           <Panel title="Response">
             {sent.isIdle && (

@@ -13,7 +13,13 @@ import { Steps } from '../../verify/steps'
 
 const SHOWN_MAX = 20_000 // bytes
 
-export function ResponseView({ n, trust, response, endpoint }: PageProps & { response: Outcome; endpoint: string }) {
+interface Props extends PageProps {
+  response: Outcome
+  endpoint: string
+  refusalAdvice: string
+}
+
+export function ResponseView({ n, trust, response, endpoint, refusalAdvice }: Props) {
   const { status, body, headers, receipt } = response
   const tx = headers['x-ms-ccf-transaction-id'] ?? ''
   const state = headers['x-synod-status']
@@ -27,7 +33,7 @@ export function ResponseView({ n, trust, response, endpoint }: PageProps & { res
           <Notice tone="attention">The body is incomplete. The console reads at most 7 MiB, for 30 s.</Notice>
         )}
         {status === 202 && headers['retry-after'] && <p>The response is not ready. Send the request again.</p>}
-        {status === 401 && <p>The endpoint does not accept this caller. Choose another one, or add a user’s key.</p>}
+        {status === 401 && <p>{refusalAdvice}</p>}
         {body.length ? (
           <Copyable label="The response" text={plain(indented(readable(body.subarray(0, SHOWN_MAX), long)))} />
         ) : (

@@ -5,7 +5,7 @@ import { bundleAt, versions, type Version } from '../../api/application'
 import type { Network, Proposal } from '../../api/portal'
 import { propose } from '../../intents'
 import { EmptyState, Loading, Mark, Panel, ProblemView, Table, plain, type Tone } from '../../ui/ui'
-import { memberName, useMembers } from '../../network/members'
+import { useNames } from '../../network/names'
 import { SignDialog } from '../../signing/dialog'
 import { toSign } from '../../signing/message'
 import { LedgerGaps } from './tables'
@@ -13,7 +13,7 @@ import { VoterButton } from '../../network/voter'
 
 export function Versions({ n }: { n: Network }) {
   const [, go] = useLocation()
-  const { members } = useMembers(n.name)
+  const names = useNames(n.name)
   const q = useQuery({
     queryKey: ['network', n.name.toLowerCase(), 'versions'],
     queryFn: () => versions(n.name),
@@ -69,13 +69,7 @@ export function Versions({ n }: { n: Network }) {
                 kind: 'text',
                 name: 'Proposed by',
                 exact: true,
-                value: v =>
-                  plain(
-                    memberName(
-                      members.find(m => m.memberId === v.proposerId),
-                      v.proposerId,
-                    ),
-                  ),
+                value: v => plain(names[v.proposerId] || v.proposerId.slice(0, 8)),
                 extra: true,
               },
               { kind: 'number', name: 'Endpoints', value: v => v.endpoints, extra: true },
@@ -89,6 +83,7 @@ export function Versions({ n }: { n: Network }) {
         <SignDialog
           network={n.name}
           title={`Roll back to version ${back.variables.number}`}
+          reason={{ title: `Roll back to version ${back.variables.number}` }}
           open
           onClose={back.reset}
           make={() => toSign('proposal', propose(n.status.appUri, [back.data]))}

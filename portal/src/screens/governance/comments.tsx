@@ -9,26 +9,35 @@ import { SignDialog } from '../../signing/dialog'
 import { Quoted } from '../../signing/reason'
 import { DateTime, Field, Panel } from '../../ui/ui'
 import { VoterButton } from '../../network/voter'
+import { whyTooLate } from './own_vote'
 
 interface Props {
   n: Network
   id: string
   text: string
   digest: string
-  open: boolean // the proposal
+  ended?: string // the state, once the proposal takes no more comments
   notes: Notes
 }
 
-export function Comments({ n, id, text, digest, open, notes }: Props) {
+export function Comments({ n, id, text, digest, ended, notes }: Props) {
   const [writing, setWriting] = useState(false)
   const [typed, setTyped] = useState('')
   const comment = typed.trim()
   const fault = tooLong(comment, limits.comment)
-  if (!open && !notes.comments.length) return null
+  const tooLate = () => (
+    <>
+      <p>
+        <b>The proposal takes no more comments.</b> {whyTooLate(ended!)}
+      </p>
+      {comment && <Quoted description={comment} />}
+    </>
+  )
+  if (ended && !writing && !notes.comments.length) return null
   return (
     <Panel
       title="Discussion"
-      actions={open && <VoterButton onPress={() => setWriting(true)}>Add a comment</VoterButton>}
+      actions={!ended && <VoterButton onPress={() => setWriting(true)}>Add a comment</VoterButton>}
     >
       {notes.comments.map((c, i) => (
         <div key={i} className="tight">
@@ -45,6 +54,7 @@ export function Comments({ n, id, text, digest, open, notes }: Props) {
         open={writing}
         onClose={() => setWriting(false)}
         subject={text}
+        tooLate={ended ? tooLate : undefined}
         disabled={!comment || !!fault}
         make={() => ({
           kind: 'comment',

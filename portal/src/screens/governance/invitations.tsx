@@ -171,7 +171,17 @@ export function Invitations({
             rows={rows}
             id={i => i.id}
             columns={[
-              { kind: 'name', name: 'Organisation', value: i => plain(i.name) },
+              {
+                kind: 'name',
+                name: 'Organisation',
+                value: i => plain(i.name),
+                cell: i =>
+                  i.invitedAs && (
+                    <span className="small muted">
+                      invited as <Name>{i.invitedAs}</Name>
+                    </span>
+                  ),
+              },
               { kind: 'status', name: 'State', value: stateOf, width: 170 },
               {
                 kind: 'text',
@@ -300,6 +310,11 @@ function AddInvited({
         Call <Name>{name}</Name> to compare the check code. If it differs, withdraw the invitation. On the command line,{' '}
         <Name>{name}</Name> sees only the words for the keys.
       </p>
+      {i.invitedAs && (
+        <Notice tone="info">
+          The link was for <Name>{i.invitedAs}</Name>. Whoever accepted it has chosen the name <Name>{i.name}</Name>.
+        </Notice>
+      )}
       <Namesakes network={n.name} names={[i.name]} />
       {i.recovery && !i.encryptionKey && (
         <Notice tone="attention">

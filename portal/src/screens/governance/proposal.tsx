@@ -27,6 +27,7 @@ import {
 } from '../../ui/ui'
 import { ActionList, Changed, Consequences, FullText, withShortKeys } from '../../changes/changes'
 import { useNotes } from '../../changes/notes'
+import { rollbackTitle, useRollback } from '../../changes/rollback'
 import { Differs } from '../../changes/source_status'
 import { Comments } from './comments'
 import { useActionsTitle } from '../../network/described'
@@ -109,6 +110,7 @@ function Proposal({ id, ...page }: PageProps & { id: string }) {
   const names = Object.fromEntries(members.map(m => [m.memberId, memberName(m, m.memberId)]))
   const title = useActionsTitle({ network: n.name, actions, names })
   const deploys = live.data?.proposalState === 'Open' && actions.some(a => a.name === 'set_js_app')
+  const rollback = useRollback(n.name, deploys ? actions : [])
   const { notes, ...source } = useNotes(n, id, page.trust.pin?.key, digest, deploys)
   const crumb = (
     <>
@@ -134,6 +136,8 @@ function Proposal({ id, ...page }: PageProps & { id: string }) {
   const state = p?.proposalState ?? known!.state
   const proposer = p?.proposerId ?? known!.proposerId
   const tally = state === 'Open' ? votes?.open[id] : known?.tally
+  const ended = state !== 'Open' || p === null ? state : undefined // the service removes only closed proposals
+  const voters = p?.ballotSubmitters ?? steps.filter(s => s.what === 'voted').map(s => s.member ?? '')
   const failure = p?.failure?.reason ?? known?.reason
   return (
     <>
@@ -141,28 +145,28 @@ function Proposal({ id, ...page }: PageProps & { id: string }) {
         crumb={crumb}
         state={<Badge tone={tones[state] ?? 'unknown'}>{state}</Badge>}
         actions={
-          p &&
-          state === 'Open' && (
-            <VoteButtons
-              n={n}
-              id={id}
-              p={p}
-              text={raw}
-              members={members}
-              held={held}
-              digest={digest}
-              check={signed}
-              source={deploys ? source : undefined}
-              onConfirmed={setConfirmed}
-              onDone={(text, now) => {
-                if (actions.some(opensRecovered))
-                  go(`/networks/${n.name}/recovery${now === 'Accepted' ? '?share' : ''}`)
-                setDone(text)
-                void live.refetch()
-                void history.refetch()
-              }}
-            />
-          )
+          <VoteButtons
+            n={n}
+            id={id}
+            ended={ended}
+            proposerId={proposer}
+            voters={voters}
+            tally={tally}
+            text={raw}
+            names={names}
+            held={held}
+            digest={digest}
+            check={signed}
+            source={deploys ? source : undefined}
+            rollback={rollback}
+            onConfirmed={setConfirmed}
+            onDone={(text, now) => {
+              if (actions.some(opensRecovered)) go(`/networks/${n.name}/recovery${now === 'Accepted' ? '?share' : ''}`)
+              setDone(text)
+              void live.refetch()
+              void history.refetch()
+            }}
+          />
         }
         lead={
           <>
@@ -176,7 +180,7 @@ function Proposal({ id, ...page }: PageProps & { id: string }) {
           </>
         }
       >
-        {read ? title : plain(known?.title ?? 'Proposal')}
+        {rollback ? rollbackTitle(rollback) : read ? title : plain(known?.title ?? 'Proposal')}
       </Title>
       {live.error && <ProblemView error={live.error} retry={() => void live.refetch()} />}
       {done && <Notice tone="healthy">{done}</Notice>}
@@ -221,7 +225,7 @@ function Proposal({ id, ...page }: PageProps & { id: string }) {
             text={raw}
             names={names}
             open={state === 'Open'}
-            proposal={{ id, url: n.status.appUri, notes }}
+            proposal={{ id, url: n.status.appUri, notes, rollback }}
           />
         )}
         <details>
@@ -254,7 +258,7 @@ function Proposal({ id, ...page }: PageProps & { id: string }) {
           )}
         </Panel>
       </div>
-      {notes && digest && <Comments n={n} id={id} text={raw} digest={digest} open={state === 'Open'} notes={notes} />}
+      {notes && digest && <Comments n={n} id={id} text={raw} digest={digest} ended={ended} notes={notes} />}
       <details className="how">
         <summary>On the command line</summary>
         <div className="stack">

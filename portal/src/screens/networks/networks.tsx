@@ -78,7 +78,7 @@ export function Networks() {
       <Title
         actions={
           !hasNoRole && (
-            <CreateLink href="/networks/new" why={refusal}>
+            <CreateLink href="/new-network" why={refusal}>
               <Icon name="add" />
               Create network
             </CreateLink>
@@ -95,7 +95,7 @@ export function Networks() {
             icon="networks"
             title="No networks"
             action={
-              <CreateLink href="/networks/new" why={refusal}>
+              <CreateLink href="/new-network" why={refusal}>
                 <Icon name="add" />
                 Create a network
               </CreateLink>

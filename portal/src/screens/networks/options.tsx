@@ -1,4 +1,4 @@
-import type { ReactNode } from 'react'
+import { useState, type ReactNode } from 'react'
 import { lintConstitution } from '../../commands'
 import { readText } from '../../crypto/textfile'
 import { DEFAULT_CURVE, curveNames } from '../../network/curve'
@@ -53,19 +53,7 @@ export function Options({ n, set, withCode }: Part & { withCode: boolean }) {
         hint="Address that begins with file: or s3:. Empty: default of the managed service"
       />
       <Group title="Placement">
-        <Field
-          label="Zones"
-          value={n.zones.join(', ')}
-          onChange={v =>
-            set({
-              zones: v
-                .split(',')
-                .map(s => s.trim())
-                .filter(Boolean),
-            })
-          }
-          hint="Labels, separated by commas. Nodes are distributed over the zones"
-        />
+        <Zones n={n} set={set} />
         <Field label="Resource group" value={n.group} onChange={group => set({ group })} />
         <Field
           label="Location"
@@ -78,6 +66,22 @@ export function Options({ n, set, withCode }: Part & { withCode: boolean }) {
         </Check>
       </Group>
     </div>
+  )
+}
+
+// Zones keeps what is typed. A text made from the list would lose each comma at once.
+function Zones({ n, set }: Part) {
+  const [typed, setTyped] = useState(n.zones.join(', '))
+  return (
+    <Field
+      label="Zones"
+      value={typed}
+      onChange={text => {
+        setTyped(text)
+        set({ zones: text.split(/[\s,]+/).filter(Boolean) })
+      }}
+      hint="Labels, separated by commas. Nodes are distributed over the zones"
+    />
   )
 }
 

@@ -5,6 +5,7 @@ import { Link } from 'wouter'
 import { marginsQuery } from '../../api/margins'
 import * as api from '../../api/portal'
 import { lazyPage } from '../../app/lazy'
+import { rollbackTitle, useRollback } from '../../changes/rollback'
 import type { Held } from '../../crypto/keys'
 import type { Action } from '../../intents'
 import { ActionsTitle } from '../../network/described'
@@ -102,7 +103,10 @@ function ProposalTitle({ network, id }: { network: string; id: string }) {
     staleTime: Infinity,
     meta: { aside: true },
   })
-  return data ? <ActionsTitle network={network} actions={data.filter(Boolean)} /> : 'A proposal'
+  const actions = data?.filter(Boolean)
+  const rollback = useRollback(network, actions ?? [])
+  if (rollback) return rollbackTitle(rollback)
+  return actions ? <ActionsTitle network={network} actions={actions} /> : 'A proposal'
 }
 
 // Tasks lists what needs action, or says that nothing does.

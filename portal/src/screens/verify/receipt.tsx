@@ -55,19 +55,18 @@ async function fingerprintsOf(pem: string): Promise<string[]> {
 
 export function VerifyReceipt({ links }: { links?: React.ReactNode }) {
   const [receipt, setReceipt] = useState(pasted.text.startsWith('{') ? pasted.text : '')
-  const [cert, setCert] = useState(pasted.text.includes('BEGIN CERTIFICATE') ? pasted.text : '')
+  const [entered, setEntered] = useState(pasted.text.includes('BEGIN CERTIFICATE') ? pasted.text : '')
   const [claim, setClaim] = useState('')
   const [tx, setTx] = useState('')
   const [pins, setPins] = useState<db.Pin[]>([])
-  const [anchor, setAnchor] = useState('')
+  const [choice, setAnchor] = useState(entered ? '' : undefined)
+  const anchor = choice ?? (pins.length === 1 ? pins[0]!.network : '')
   const trusted = pins.flatMap(identitiesOf)
-  const chosen = useTrustFiles(() => {
-    if (anchor) setCert('') // the user has not entered it
-    setAnchor('')
-  })
+  const cert = trusted.find(t => t.value === anchor)?.certificate ?? entered
+  const chosen = useTrustFiles(() => setAnchor(''))
   const enterCertificate = (text: string) => {
     setAnchor('') // the text is no longer that network's pin
-    setCert(text)
+    setEntered(text)
   }
   const notarized = useNotarizedFile()
   const result = useRef<HTMLDivElement>(null)
@@ -86,7 +85,11 @@ export function VerifyReceipt({ links }: { links?: React.ReactNode }) {
     async () => {
       const body = readReceipt(receipt)
       if (!cert.includes('BEGIN CERTIFICATE') && !chosen.files.trustFile)
-        throw new Error('No service certificate. Enter it, or choose a trust file or a pinned network.')
+        throw new Error(
+          pins.length
+            ? 'Choose the receipt’s network under Trust, or enter a service certificate or a trust file.'
+            : 'No service certificate. Enter it, or choose a trust file.',
+        )
       const kept = keptFileOf(pins.find(p => p.network === anchor))
       verifier ??= new Verifier()
       const verdict = await verifier.receipt(body, {
@@ -136,7 +139,7 @@ export function VerifyReceipt({ links }: { links?: React.ReactNode }) {
               onChange={v => {
                 setAnchor(v)
                 chosen.clear()
-                setCert(trusted.find(t => t.value === v)?.certificate ?? '')
+                setEntered('')
               }}
               options={[...trusted, { value: '', name: 'Another service', text: 'enter its certificate below' }]}
             />
