@@ -88,18 +88,20 @@ func TestWorkloadsAndGrantsOutlastTheKeepersRecovery(t *testing.T) {
 	s.reboot("A", "B", 'a')
 	s.until("^ready", "k0", "k1", "k2")
 	s.wantInForce("ac", "ab")
+	s.stop()
+	s.run(0, "ledger verify B/ledger --governance --service-cert B/cert.pem", "")
 }
 
 func TestRevocationAndWithdrawalSurviveARestore(t *testing.T) {
 	s := newBroker(t)
 	s.backUp("A", "backup")
-	s.asBank("A", "DELETE", grantTo("c"))
 	s.does("m0", "proposal create --vote --as m0 --as m1 --action remove_workload --arg name=b")
-	s.until("^ready", "k0", "k1", "k2")
+	s.asBank("A", "DELETE", grantTo("c"))
+	s.until("^ready", "k0") // the other keepers are cut off, so only m0 knows
 	s.asBank("A", "DELETE", grantTo("a")) // no member or keeper sees this
 	s.stop()
 	s.recoverOn("backup", "B", s.withCode('a'))
-	s.holdsBack("^blocked", "k0", "k1", "k2")
+	s.holdsBack("^blocked", "k0")
 
 	said := s.approveUntilOpen("m0", "m1")
 	for _, permit := range []string{`workload/b/\w+`, `grant/\w+`} {
@@ -108,4 +110,8 @@ func TestRevocationAndWithdrawalSurviveARestore(t *testing.T) {
 		}
 	}
 	s.wantInForce("ac", "")
+	s.decide("m1", s.suspendingProposal(said))
+	s.wantInForce("ac", "")
+	s.asBank("B", "PUT", grantTo("a"))
+	s.wantInForce("ac", "a")
 }
