@@ -103,7 +103,7 @@ func newRoot(env *command.Env) *cobra.Command {
 		chartercmd.New(env), constitutioncmd.New(env), recoverycmd.New(env), trustcmd.New(env), appcmd.New(env), entrycmd.New(env),
 		attestcmd.NewAttest(env), identity, ledgercmd.NewLedger(env), ledgercmd.NewReceipt(env),
 		managedcmd.NewNetwork(env, govcmd.AddActivation), managedcmd.NewOperation(env), managedcmd.NewBackup(env),
-		managedcmd.NewUpgrade(env), managedcmd.NewLogs(env), managedcmd.NewPortal(env), managedcmd.NewLogin(env), managedcmd.NewLogout(env),
+		managedcmd.NewUpgrade(env), managedcmd.NewLogs(env), managedcmd.NewPortal(env, servePersonalPortal), managedcmd.NewLogin(env), managedcmd.NewLogout(env),
 		imagecmd.New(env), migratecmd.New(env), monitorcmd.New(env), keepercmd.New(env), seatcmd.New(env), proxycmd.New(env), versioncmd.New(env),
 	)
 	root.AddCommand(newLinuxCommands(env)...)

@@ -24,6 +24,8 @@ of members, users, operators and auditors.
 With options instead of a command, synod runs a node and accepts CCF's command
 line: synod --config node.json --log-level info`
 
+var servePersonalPortal = servercmd.ServePersonalPortal
+
 // newLinuxCommands makes the commands of linuxCommands.
 func newLinuxCommands(env *command.Env) []*cobra.Command {
 	server := servercmd.New(env)

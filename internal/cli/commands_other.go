@@ -10,6 +10,7 @@ import (
 
 	"synod/internal/base/hint"
 	"synod/internal/cli/command"
+	"synod/internal/managed/model"
 )
 
 const rootLong = `synod has the tools of members, users, operators and auditors. They connect to
@@ -29,6 +30,12 @@ func newLinuxCommands(*command.Env) []*cobra.Command {
 		})
 	}
 	return commands
+}
+
+// servePersonalPortal fails, because only Linux names the account of a caller.
+func servePersonalPortal(context.Context, *command.Env, string, string, model.Attachment, func(string) error) error {
+	return hint.Add(&command.UsageError{Err: errors.New("synod portal --policy works on Linux only")},
+		"use a Linux machine, or attach your party's server to the service, and pass that server to --connect, without --policy")
 }
 
 // linuxOnly is the error of a command line that works on Linux only.

@@ -52,7 +52,7 @@ func TestCommandsShownInThePortalAreAccepted(t *testing.T) {
 	}
 	for name, content := range map[string]string{
 		"synod-server/ca.pem": string(certificate), "synod-server/token": "token",
-		"service_cert.pem": string(certificate), "previous_cert.pem": string(certificate), "ca.pem": string(certificate),
+		"service_cert.pem": string(certificate), "previous_cert.pem": string(certificate), "ca.pem": string(certificate), "host_cert.pem": string(certificate),
 		"proposal.json": `{"actions":[{"name":"trigger_snapshot"}]}`, "ballot.js": "export function vote() { return true }",
 		"keys.json": `{"keys":[]}`, "bank.json": `{"location":"local","properties":{}}`, "receipt.json": "{}", "report.json": "{}", "policy.json": "{}",
 		"trust.json": "{}", "keeper/keeper.json": "{}", "keeper.pem": string(certificate), "constitution.js": "export function resolve() {}",

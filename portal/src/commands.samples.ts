@@ -14,6 +14,10 @@ const target = 'store:default'
 
 export const samples: { [K in keyof Shown]: Parameters<Shown[K]>[] } = {
   createNetwork: [[bank]],
+  attachNetwork: [
+    [bank, [url], ''],
+    [bank, [url, url], url],
+  ],
   scale: [[bank, 5]],
   setRunning: [
     [bank, 'Paused'],
@@ -78,15 +82,19 @@ export const samples: { [K in keyof Shown]: Parameters<Shown[K]>[] } = {
   sign: [['P-256'], ['P-384']],
   convertKey: [[]],
   approveRecovery: [[url]],
-  setUpKeeper: [[url, true]],
+  approveOffer: [[url]],
+  setUpKeeper: [[url, 'operator']],
   setUpKeeperFromFile: [
-    [url, true],
-    [url, false],
+    [url, 'operator'],
+    [url, 'hardware'],
+    [url, 'seats'],
+    [url, 'member'],
   ],
   runKeeper: [[]],
   keeperStatus: [[url]],
   revokeKeeper: [[url]],
   buildApp: [[]],
+  callJobs: [[url]],
   publishStatement: [[url, id]],
   verifyApp: [
     [url, '0123456789abcdef', id],

@@ -37,6 +37,10 @@ const signed = (url: string | undefined) => `--as member0 ${service(url)}`
 // Managed networks.
 
 export const createNetwork = (n: Ref) => command(`synod network create ${network(n)} --file ${quote(`${n.name}.json`)}`)
+export const attachNetwork = (n: Ref, urls: string[], filesUrl: string) =>
+  command(
+    `synod network attach ${network(n)} --policy trust.json --url ${(urls.length ? urls : ['']).map(address).join(',')}${filesUrl && ` --files-url ${address(filesUrl)}`}`,
+  )
 export const scale = (n: Ref, nodeCount: number) =>
   command(`synod network update ${network(n)} --node-count ${quote(nodeCount)}`)
 export const setRunning = (n: Ref, state: 'Active' | 'Paused') =>
@@ -125,15 +129,20 @@ export const convertKey = () => command('openssl pkcs8 -topk8 -in key.pem -out m
 // Recoveries and keepers.
 
 export const approveRecovery = (url?: string) => command(`synod recovery approve ${signed(url)}`)
+export const approveOffer = (url?: string) =>
+  command(`synod recovery approve --as member0 --policy trust.json --url ${address(url)}`)
+// Hosting says what vouches for a recovering node: its hardware, or on virtual nodes, whoever has started it.
+export type Hosting = 'hardware' | 'operator' | 'seats' | 'member'
 // The limit for virtual nodes is VirtualProofAge in internal/base/reboot.
-const keeperSetup = (flags: string, url: string | undefined, virtual: boolean) =>
-  command(
-    `synod keeper setup ${flags} --dir keeper --url ${address(url)}${virtual ? ' --host operator --max-proof-age 720h' : ''}`,
-  )
-export const setUpKeeper = (url: string | undefined, virtual: boolean) =>
-  keeperSetup('--as member0 --policy trust.json', url, virtual)
-export const setUpKeeperFromFile = (url: string | undefined, virtual: boolean) =>
-  keeperSetup(`--from keeper.pem${virtual ? '' : ' --policy policy.json'}`, url, virtual)
+function keeperSetup(flags: string, url: string | undefined, by: Hosting) {
+  const host = by === 'operator' ? ' --host operator' : by === 'member' ? ' --host host_cert.pem' : ''
+  const age = by === 'hardware' ? '' : ' --max-proof-age 720h'
+  return command(`synod keeper setup ${flags} --dir keeper --url ${address(url)}${host}${age}`)
+}
+export const setUpKeeper = (url: string | undefined, by: Hosting) =>
+  keeperSetup('--as member0 --policy trust.json', url, by)
+export const setUpKeeperFromFile = (url: string | undefined, by: Hosting) =>
+  keeperSetup(`--from keeper.pem${by === 'hardware' ? ' --policy policy.json' : ''}`, url, by)
 export const runKeeper = () => command('synod keeper run --dir keeper')
 export const keeperStatus = (url?: string) => command(`synod keeper status ${service(url)}`)
 export const revokeKeeper = (url?: string) => command(`synod keeper revoke ${signed(url)}`)
@@ -147,6 +156,7 @@ export const publishStatement = (url: string | undefined, id: string) =>
   command(`synod app verify . --proposal ${quote(id)} ${signed(url)}`)
 export const comment = (url: string | undefined, id: string) =>
   command(`synod proposal comment ${quote(id)} 'Your comment' ${signed(url)}`)
+export const callJobs = (url?: string) => command(`synod app jobs --policy trust.json --url ${address(url)}`)
 export const deployApp = (url?: string) => command(`synod app deploy app ${signed(url)}`)
 
 // callEndpoint calls an endpoint, written as endpointsOf does.

@@ -14,9 +14,9 @@ import { keepPresses } from './app/presses'
 import { Shell } from './app/shell'
 import { allowTranslation } from './app/translation'
 import { watchTabs } from './crypto/unlocked'
-import { SignIn } from './screens/access/sign_in'
 import { Loading, ProblemView, Title } from './ui/ui'
 
+const SignIn = lazyPage(() => import('./screens/access/sign_in'), 'SignIn')
 const Networks = lazyPage(() => import('./screens/networks/networks'), 'Networks')
 const Wizard = lazyPage(() => import('./screens/networks/wizard'), 'Wizard')
 const OperationPage = lazyPage(() => import('./screens/operate/operation'), 'OperationPage')
@@ -102,13 +102,15 @@ function App() {
       )
     return (
       <Shell signedIn={false}>
-        <SignIn
-          hash={hash}
-          onDone={() => {
-            setHash('')
-            void session.refetch()
-          }}
-        />
+        <Suspense fallback={<Loading what="the page" />}>
+          <SignIn
+            hash={hash}
+            onDone={() => {
+              setHash('')
+              void session.refetch()
+            }}
+          />
+        </Suspense>
       </Shell>
     )
   }

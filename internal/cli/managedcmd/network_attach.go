@@ -43,15 +43,11 @@ synod network delete forgets the service, which runs on.`,
 		if *policy == "" || len(in.URLs) == 0 {
 			return command.Usagef(cmd, "pass the service's trust file with --policy, and a node's address with --url")
 		}
-		trust, err := command.ReadPolicy(env, *policy)
+		trustFile, err := readTrustFile(env, *policy)
 		if err != nil {
 			return err
 		}
-		text, err := trust.Encode()
-		if err != nil {
-			return err
-		}
-		in.TrustFile = string(text)
+		in.TrustFile = trustFile
 		ctx, cl, path, done, err := name.dialAt(cmd, argv)
 		if err != nil {
 			return err
@@ -72,6 +68,16 @@ synod network delete forgets the service, which runs on.`,
 		return p.Line(net, "%s: attached; nodes: %s", net.Name, healthyOf(net.Properties.healthyNodes(), net.Properties.NodeCount))
 	}
 	return c
+}
+
+// readTrustFile returns a trust file as an attachment has it.
+func readTrustFile(env *command.Env, name string) (string, error) {
+	trust, err := command.ReadPolicy(env, name)
+	if err != nil {
+		return "", err
+	}
+	text, err := trust.Encode()
+	return string(text), err
 }
 
 // awaitFirstProof returns a network once the server has polled it, so that the next command finds its state.

@@ -123,7 +123,7 @@ func (f *flags) run(ctx context.Context, env *command.Env, p *command.Printer) e
 	serve := sync.OnceFunc(func() {
 		server := &http.Server{Handler: h, ReadHeaderTimeout: forward.HeaderTimeout, ErrorLog: log.New(io.Discard, "", 0)}
 		if !f.anyAccount {
-			keepToOwnAccount(server)
+			forward.KeepToOwnAccount(server, "proxy", "To serve all accounts, start it with --any-account.") // they cannot read its key
 		}
 		go func() { ended <- forward.Serve(ctx, listener, server) }()
 	})

@@ -152,10 +152,7 @@ func (s *Server) networkToAttach(c *call, a model.Attachment) (n model.Network, 
 		return n, cond, errorf(http.StatusConflict, model.CodeGroupBeingDeleted, "", "The resource group %q is being deleted.", g.Name)
 	case errors.Is(err, model.ErrNotFound):
 		cond = model.Precondition{NoneMatch: true, NetworksMax: s.NetworksMax}
-		id.Group = g.Name
-		n = model.Network{ID: id, Location: g.Location, Desired: s.newDesired()}
-		n.Desired.Backup = model.BackupPolicy{}
-		n.Status = model.Status{ProvisioningState: model.StateSucceeded, MadeAt: s.Now().UTC()}
+		n = s.newAttached(id, g)
 	case err != nil:
 		return n, cond, err
 	case !n.IsAttached() || n.Desired.Deleted:
@@ -168,6 +165,15 @@ func (s *Server) networkToAttach(c *call, a model.Attachment) (n model.Network, 
 	}
 	n.Desired.Attached, n.ModifiedBy = &a, c.principal.Name
 	return n, cond, checkHasFiles(n.Desired)
+}
+
+// newAttached returns a network that still lacks its attachment.
+func (s *Server) newAttached(id model.NetworkID, g model.Group) model.Network {
+	id.Group = g.Name
+	n := model.Network{ID: id, Location: g.Location, Desired: s.newDesired()}
+	n.Desired.Backup = model.BackupPolicy{}
+	n.Status = model.Status{ProvisioningState: model.StateSucceeded, MadeAt: s.Now().UTC()}
+	return n
 }
 
 // checkIsOwnService refuses a service that another network has, and one that does not continue this network's.

@@ -25,5 +25,5 @@
 //
 // Reading order: portal.go, route.go, body.go, session.go, ticket.go, static.go, views.go, node.go, events.go,
 // ledger.go, files.go, logs.go, tables.go, requests.go, outsider.go;
-// local.go, local_server.go and binding.go for a server elsewhere.
+// local.go, local_server.go and binding.go for a server elsewhere; personal.go for none.
 package portal

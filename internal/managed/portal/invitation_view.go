@@ -29,6 +29,7 @@ type invitationView struct {
 	Purpose     string    `json:"purpose,omitempty"`     // of the network, in the inviter's words
 	Application string    `json:"application,omitempty"` // with which the network was created
 	Replaces    string    `json:"replaces,omitempty"`    // ID of the member whose key the new one shall replace
+	Attached    bool      `json:"attached,omitempty"`    // others run the nodes
 
 	// The following are missing if no node responds. Nodes give them to everybody.
 	Members []string `json:"members,omitempty"`                           // names
@@ -59,7 +60,7 @@ func (p *Portal) invitation(w http.ResponseWriter, r *http.Request) (*invitation
 	}
 	v := &invitationView{
 		Network: n.ID.Name, Name: i.Name, Role: i.Role, Recovery: i.Recovery, InvitedBy: i.CreatedBy, ExpiresAt: i.ExpiresAt,
-		Purpose: i.Purpose, Application: cmp.Or(n.Desired.Kind, n.Desired.AppSourceURI), Replaces: i.Replaces,
+		Purpose: i.Purpose, Application: cmp.Or(n.Desired.Kind, n.Desired.AppSourceURI), Replaces: i.Replaces, Attached: n.IsAttached(),
 	}
 	v.Members, v.Nodes = p.describe(r.Context(), n)
 	return v, nil

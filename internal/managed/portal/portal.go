@@ -82,6 +82,8 @@ type Config struct {
 	Backups func(ctx context.Context, n model.Network) ([]model.BackupRecord, error)
 	// PublicAudits lets people without a session get what the address of a network serves to everyone.
 	PublicAudits bool
+	// Personal gives every request the session of Token. The caller must admit only its own account: see personal.go.
+	Personal bool
 	// Version is the release that pages show.
 	Version string
 	// Now is the clock; nil: time.Now.
@@ -145,6 +147,10 @@ func (p *Portal) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 			fail(w, err)
 			return
 		}
+	}
+	if p.needsServer(r) {
+		fail(w, errNeedsServer)
+		return
 	}
 	p.mux.ServeHTTP(w, r)
 }

@@ -133,6 +133,9 @@ func (p *Portal) sessionRoutes() map[string]handler {
 	return all
 }
 
+// nodeRoute passes requests on to a node.
+const nodeRoute = "/portal/v1/networks/{name}/node/{which}/{path...}"
+
 func (p *Portal) addRoutes() {
 	for pattern, h := range p.openRoutes() {
 		p.mux.HandleFunc(pattern, func(w http.ResponseWriter, r *http.Request) {
@@ -145,7 +148,7 @@ func (p *Portal) addRoutes() {
 		p.mux.HandleFunc(pattern, p.signedIn(h.serve))
 	}
 	// The OpenAPI document does not have the proxies and the pages.
-	p.mux.HandleFunc("/portal/v1/networks/{name}/node/{which}/{path...}", p.signedIn(p.node))
+	p.mux.HandleFunc(nodeRoute, p.signedIn(p.node))
 	p.mux.HandleFunc("/portal/v1/arm/{path...}", p.signedIn(p.arm))
 	p.mux.HandleFunc("/portal/v1/", func(w http.ResponseWriter, _ *http.Request) { fail(w, errNoSuchPage) })
 	p.mux.HandleFunc("/portal/", p.static)

@@ -240,6 +240,9 @@ func (p *Portal) opened(r *http.Request) (session, error) {
 // sessionOf is the session of a request, if nobody has ended it and its token still
 // counts.
 func (p *Portal) sessionOf(r *http.Request) (session, error) {
+	if p.c.Personal {
+		return p.personalSession(r.Context())
+	}
 	s, err := p.opened(r)
 	if err != nil {
 		return session{}, err
@@ -249,6 +252,9 @@ func (p *Portal) sessionOf(r *http.Request) (session, error) {
 
 // current returns a session with its user as of now, or errSignIn if it has ended.
 func (p *Portal) current(ctx context.Context, s session) (_ session, err error) {
+	if p.c.Personal {
+		return p.personalSession(ctx)
+	}
 	if !p.c.Now().Before(s.Until) {
 		return session{}, errSignIn
 	}
@@ -301,10 +307,12 @@ type sessionView struct {
 	Until   time.Time `json:"until"`
 	Version string    `json:"version"`
 	Now     time.Time `json:"now"`
+	// Personal says that the portal runs without a server.
+	Personal bool `json:"personal,omitempty"`
 }
 
 func (p *Portal) sessionView(s session) sessionView {
-	return sessionView{s.who.Name, s.stored.Name, s.who.Via, s.Until, p.c.Version, p.c.Now().UTC()}
+	return sessionView{s.who.Name, s.stored.Name, s.who.Via, s.Until, p.c.Version, p.c.Now().UTC(), p.c.Personal}
 }
 
 // session tells a page whether it has a session. Not to have one is no error: it

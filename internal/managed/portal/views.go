@@ -42,20 +42,22 @@ type networkView struct {
 	OpenProposals int `json:"openProposals,omitempty"`
 	// Refused has the rights that the user lacks on the network, each with the reason.
 	Refused map[model.Right]string `json:"refused,omitempty" enum:"govern,operate,write,delete,grant"`
+	// Personal says that the portal runs without a server.
+	Personal bool `json:"personal,omitempty"`
 
 	CreatedAt  time.Time `json:"createdAt"`
 	CreatedBy  string    `json:"createdBy"`
 	ModifiedAt time.Time `json:"modifiedAt"`
 }
 
-func viewOf(n model.Network) networkView {
+func (p *Portal) viewOf(n model.Network) networkView {
 	v := networkView{
 		ResourceID: n.ID.ResourceID(), Subscription: n.ID.Subscription, Group: n.ID.Group, Name: n.ID.Name, Location: n.Location,
 		Tags: n.Tags, ETag: n.ETag, NodeCount: n.NodeCount(), Zones: n.Desired.Zones, Members: len(n.Desired.Members),
 		RunningState: n.Desired.RunningState, Settings: api.SettingsOf(n),
 		BackupEvery: int64(n.Desired.Backup.Every / time.Second),
 		BackupKeep:  n.Desired.Backup.Keep, BackupTarget: n.Desired.Backup.Target != "", Continuous: n.Desired.Backup.Continuous, Status: n.Status,
-		CreatedAt: n.CreatedAt, CreatedBy: n.CreatedBy, ModifiedAt: n.ModifiedAt,
+		CreatedAt: n.CreatedAt, CreatedBy: n.CreatedBy, ModifiedAt: n.ModifiedAt, Personal: p.c.Personal,
 	}
 	v.Backup = nil
 	if b := n.Status.LastBackup; b != nil {
@@ -108,6 +110,8 @@ type summary struct {
 	Refused  map[model.Right]string `json:"refused" enum:"govern,operate,write,delete,grant"`
 	// VirtualNodes says that new networks run without confidential hardware.
 	VirtualNodes bool `json:"virtualNodes,omitempty"`
+	// MayAttach says that the user can attach the server to a service that others run.
+	MayAttach bool `json:"mayAttach,omitempty"`
 }
 
 func (p *Portal) summary(_ http.ResponseWriter, r *http.Request) (*summary, error) {
@@ -127,7 +131,7 @@ func (p *Portal) summary(_ http.ResponseWriter, r *http.Request) (*summary, erro
 		if p.allow(r.Context(), model.Read, actionRead, n.ID.ResourceID()) != nil {
 			continue
 		}
-		v := viewOf(n)
+		v := p.viewOf(n)
 		if p.c.OpenProposals != nil {
 			v.OpenProposals = p.c.OpenProposals(n.ID)
 		}
@@ -135,11 +139,12 @@ func (p *Portal) summary(_ http.ResponseWriter, r *http.Request) (*summary, erro
 		views = append(views, v)
 	}
 	// The portal creates networks in the default subscription.
-	refused, err := p.c.ARM.Refusals(r.Context(), sessionIn(r.Context()).who, "/subscriptions/"+model.DefaultSubscription)
+	refused, err := p.refusals(r.Context(), "/subscriptions/"+model.DefaultSubscription)
 	if err != nil {
 		return nil, err
 	}
-	return &summary{Networks: views, Now: p.c.Now().UTC(), Refused: refused, VirtualNodes: p.c.VirtualNodes}, nil
+	mayAttach := !p.c.Personal && p.c.ARM.ProveAttachment != nil && p.allow(r.Context(), model.Grant, actionRead, "/") == nil
+	return &summary{Networks: views, Now: p.c.Now().UTC(), Refused: refused, VirtualNodes: p.c.VirtualNodes, MayAttach: mayAttach}, nil
 }
 
 // named finds the network of a request's path, for those who may read it.
@@ -168,13 +173,14 @@ func missing(err error) bool {
 }
 
 func (p *Portal) network(_ http.ResponseWriter, r *http.Request, n model.Network) (*networkView, error) {
-	v := viewOf(n)
+	v := p.viewOf(n)
 	running, err := p.c.Store.RunningOperations(r.Context())
 	if err != nil {
 		return nil, err
 	}
 	v.Operation = operationIn(running, n.ID)
-	if v.Refused, err = p.c.ARM.Refusals(r.Context(), sessionIn(r.Context()).who, n.ID.ResourceID()); err != nil {
+	v.Refused, err = p.refusals(r.Context(), n.ID.ResourceID())
+	if err != nil {
 		return nil, err
 	}
 	return &v, nil

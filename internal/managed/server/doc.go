@@ -7,5 +7,5 @@
 // Goroutines: one for each part of a running server; all end with the context of Run.
 //
 // Reading order: config.go (the configuration file), server.go (the data directory), run.go
-// (the parts and their connections), observe.go (logs and metrics), check.go.
+// (the parts and their connections), observe.go (logs and metrics), check.go, personal.go (a member's portal without a server).
 package server

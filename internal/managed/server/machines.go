@@ -86,6 +86,11 @@ func (s *Server) nodeOptions() process.Options {
 
 // openDriver adds the server's own release, and returns the driver.
 func (s *Server) openDriver(ctx context.Context, r *running, releases *release.Store) (driver.Driver, error) {
+	if s.personal { // it starts no node, so it needs no release
+		var err error
+		r.driver, err = process.New(s.nodeOptions())
+		return r.driver, err
+	}
 	if err := s.checkDriver(); err != nil {
 		return nil, err
 	}

@@ -118,12 +118,7 @@ func (s *Server) Run(ctx context.Context, started func(*armclient.Info) error) (
 	r := &running{url: s.url(listener.Addr()), listens: listener.Addr().String(), log: s.log}
 	r.proxyOrigin = s.proxyOrigin(listener.Addr())
 	config, err := s.open(ctx, r)
-	if r.store != nil {
-		defer func() { err = errors.Join(err, r.store.Close()) }()
-	}
-	if r.decisions != nil {
-		defer func() { err = errors.Join(err, r.decisions.Close(), r.tables.Close()) }()
-	}
+	defer func() { err = errors.Join(err, r.close()) }()
 	if err != nil {
 		return err
 	}
@@ -140,6 +135,17 @@ func (s *Server) Run(ctx context.Context, started func(*armclient.Info) error) (
 	err = s.serve(ctx, r, tls.NewListener(netutil.LimitListener(own, connectionsMax), config))
 	if s.Temporary {
 		err = errors.Join(err, s.clear(context.WithoutCancel(ctx), r))
+	}
+	return err
+}
+
+// close closes the stores that open has opened.
+func (r *running) close() (err error) {
+	if r.decisions != nil {
+		err = errors.Join(r.decisions.Close(), r.tables.Close())
+	}
+	if r.store != nil {
+		err = errors.Join(err, r.store.Close())
 	}
 	return err
 }
@@ -337,6 +343,7 @@ func (s *Server) openPortal(r *running, config *tls.Config) error {
 		Store: r.networks.portalStore(r.store), ARM: r.api, Token: r.token, Key: key, Version: s.Version, Logger: s.log, PublicAudits: s.Config.PublicAudits,
 		Files:        s.PortalFiles,
 		VirtualNodes: r.virtual,
+		Personal:     s.personal,
 		ProxyOrigin:  r.proxyOrigin,
 		Certificate:  func() *x509.Certificate { return credentials.Served(config) },
 		Ledger:       r.networks.Ledger, Logs: r.networks.LogFiles, Measurements: r.measurements, AskNode: r.networks.AskNode, Polling: r.networks.Polling, Tables: r.tables,
@@ -401,6 +408,9 @@ func (s *Server) serve(ctx context.Context, r *running, listener net.Listener) e
 		Handler: refuseNetworks(r.shared, allowSlowUploads(r.handler())), ErrorLog: slog.NewLogLogger(s.log.Handler(), slog.LevelDebug),
 		ReadHeaderTimeout: headerTimeout, ReadTimeout: readTimeout, WriteTimeout: writeTimeout, IdleTimeout: idleTimeout, MaxHeaderBytes: headerBytesMax,
 		BaseContext: func(net.Listener) context.Context { return ctx },
+	}
+	if s.personal {
+		keepPersonal(web, r.portal, listener.Addr())
 	}
 	all := []func() error{
 		func() error {

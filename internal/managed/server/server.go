@@ -40,7 +40,8 @@ type Options struct {
 // Server is a managed service. Check tests whether it can run on this machine.
 type Server struct {
 	Options
-	log *slog.Logger
+	log      *slog.Logger
+	personal bool // RunPersonal runs it
 }
 
 // New checks the options. It writes nothing.

@@ -57,11 +57,12 @@ export function Palette({
   if (signedIn) {
     items.push(to('Networks', 'all', '/networks'))
     if (data && !data.refused.write) items.push(to('Create a network', 'action', '/new-network'))
-    items.push(
-      to('Alerts', 'notifications', '/alerts'),
-      to('People and access', 'roles, access tokens', '/people'),
-      to('Activity', 'audit log', '/activity'),
-    )
+    if (!data?.networks[0]?.personal)
+      items.push(
+        to('Alerts', 'notifications', '/alerts'),
+        to('People and access', 'roles, access tokens', '/people'),
+        to('Activity', 'audit log', '/activity'),
+      )
     for (const n of data?.networks ?? []) items.push(to(n.name, 'network', addressOf(n.name, '')))
     if (network) {
       for (const { name, pages } of sectionsOf(here))

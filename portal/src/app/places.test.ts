@@ -21,9 +21,14 @@ test('an attached network has only the pages that the server can fill', () => {
   ])
 })
 
+test('a portal without a server has no settings', () => {
+  const pages = sectionsOf({ attached: { hasFiles: false }, personal: true } as Network).map(section => section.name)
+  expect(pages).toEqual(['Overview', 'Application', 'Proposals', 'Members', 'Trust', 'Monitoring', 'Recovery'])
+})
+
 test('no task leads to a page that an attached network lacks, or promises a replacement', () => {
   const conditions = [{ type: 'JobsFailing', status: 'True', severity: 'Warning', since: '' }]
   const nodes = [{ ordinal: 0, health: 'NeedsReplacement' }]
   const n = { name: 'bank', attached: { hasFiles: true }, status: { conditions, nodes } } as Network
-  expect(attention(n).map(task => task.to)).toEqual(['/networks/bank/nodes'])
+  expect(attention(n).map(task => task.to)).toEqual(['/networks/bank/app'])
 })

@@ -14,6 +14,9 @@ import { signOut, switchAccount } from './sign_out'
 import { TaskCount } from './tabs'
 import { isUrgent, tasksAt } from './tasks'
 
+// useSession reads the page's cache, and sends no request.
+const useSession = () => useQuery({ queryKey: ['session'], queryFn: api.session, enabled: false }).data
+
 export function Rail({
   network,
   data,
@@ -30,7 +33,8 @@ export function Rail({
   const [path] = useLocation()
   const [open, setOpen] = useState(false)
   useEffect(() => setOpen(false), [path])
-  const elsewhere = places.filter(p => signedIn || p.open)
+  const personal = useSession()?.personal
+  const elsewhere = places.filter(p => p.open || (signedIn && (!personal || p.at === '/networks')))
   // Until the network is read, it is not known whether it has an application or entries.
   const sections = sectionsOf(data).filter(s => data || s.pages[0].at !== 'app')
   const here = network ? locate(data, path)?.page : places.find(p => `${path.toLowerCase()}/`.startsWith(`${p.at}/`))
@@ -72,7 +76,7 @@ export function Rail({
 
 // Account is the menu at the foot: the places that the side bar does not list, and what belongs to the user.
 function Account({ signedIn, elsewhere, doc }: { signedIn: boolean; elsewhere: Place[]; doc?: string }) {
-  const session = useQuery({ queryKey: ['session'], queryFn: api.session, enabled: false }).data // from the page's cache: this sends no request
+  const session = useSession()
   const [error, setError] = useState<Error>()
   const hasAccount = signedIn && !!session?.who?.startsWith('oidc:')
   const offered = useQuery({ queryKey: ['ways'], queryFn: ways, enabled: hasAccount, meta: { aside: true } }).data
@@ -94,7 +98,9 @@ function Account({ signedIn, elsewhere, doc }: { signedIn: boolean; elsewhere: P
           maySwitch
             ? [{ name: 'Switch account', icon: 'people', act: () => void switchAccount().catch(setError) }]
             : [],
-          signedIn ? [{ name: 'Sign out', icon: 'signOut', act: () => void signOut().catch(setError) }] : [],
+          signedIn && !session?.personal
+            ? [{ name: 'Sign out', icon: 'signOut', act: () => void signOut().catch(setError) }]
+            : [],
         ]}
       >
         <Icon name="people" />

@@ -2,10 +2,12 @@
 // and how the versions are numbered. A receipt proves that the service has deployed exactly this bundle before.
 import { versions, type Version } from '../api/application'
 import { queries } from '../api/live'
+import type { Network } from '../api/portal'
 import { hex, sha256, text, unhex, utf8 } from '../crypto/bytes'
 import * as db from '../crypto/db'
 import { own } from '../descriptions'
 import type { Action } from '../intents'
+import { lacks } from '../network/kind'
 import { useDerived } from '../ui/derived'
 import type { Entry } from '../verify/verifier'
 import { isBundle, type Bundle } from './bundle'
@@ -75,6 +77,8 @@ async function allVersions(network: string, signal: AbortSignal): Promise<Versio
 }
 
 export async function findRollback(network: string, bundle: Bundle, signal: AbortSignal) {
+  // The versions come from the ledger's files.
+  if (lacks(queries.getQueryData<Network>(['network', network.toLowerCase()]), 'tables')) return undefined
   const [present, ...earlier] = await allVersions(network, signal)
   const modules = await modulesDigest(bundle)
   const candidates = earlier.filter(v => v.endpoints && v.modules === modules && v.digest !== present!.digest)

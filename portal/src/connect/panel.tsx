@@ -71,18 +71,21 @@ export function Connect(p: PageProps) {
       )}
       {virtual.data && (
         <p className="muted">
-          This network has virtual nodes, so its operator can read what you send. <Mark kind="reported" />
+          This network has virtual nodes, so {n.attached ? 'each of its hosts' : 'its operator'} can read what you send.{' '}
+          <Mark kind="reported" />
         </p>
       )}
       <details>
         <summary>Code for a client</summary>
         <div className="stack">
           <Code n={n} origin={origin} trustFile={ownTrustFile(pin)?.file} />
-          <Facts
-            rows={[
-              ['Identity service', <Address value={identityService} label="the address of the identity service" />],
-            ]}
-          />
+          {!n.personal && (
+            <Facts
+              rows={[
+                ['Identity service', <Address value={identityService} label="the address of the identity service" />],
+              ]}
+            />
+          )}
           <div className="row">
             <Button onPress={save}>Download service_cert.pem</Button>
           </div>

@@ -6,10 +6,13 @@ export const LEDGER_VERSION = '2026-07-31-preview'
 
 export const isLedger = (n?: Network) => n?.kind === 'ledger'
 
-export const kindOf = (n: Network) => (isLedger(n) ? `${n.ledgerType} ledger` : 'Application')
+export const kindOf = (n: Network) => (n.attached ? 'Attached' : isLedger(n) ? `${n.ledgerType} ledger` : 'Application')
 
-// lacks reports whether a network has no such page, because others run its nodes.
+export const hasSeats = (n: Network) => !!n.status.nodes?.some(s => s.seat)
+
+// lacks reports whether a network has no such page, because others run its nodes, or the portal has no server.
 export const lacks = (n: Network | undefined, page: string) =>
   !!n?.attached &&
   (/^(requests|logs|incidents|upgrades)$/.test(page) ||
+    (!!n.personal && page === 'settings') ||
     (!n.attached.hasFiles && /^(ledger|tables|backups)$/.test(page)))

@@ -121,6 +121,9 @@ const words: Record<string, (c: Condition) => [text: string, to: string, action:
   LogsExported: () => ['Logs are not exported', 'logs', 'Logs'],
 }
 
+// instead has the place of a task whose own page an attached network lacks.
+const instead: Record<string, [to: string, action: string]> = { JobsFailing: ['app', 'Application'] }
+
 // reasons explain the conditions that have no message. '' adds nothing to the condition's own text.
 const reasons = new Map([
   ['OneMoreLoss', ''],
@@ -161,7 +164,7 @@ export function attention(n: Network): Attention[] {
     if (c.type === 'Available' && ['ServiceOpening', 'ServiceRecovering'].includes(c.reason ?? '') && waits) continue // WaitingForMembers says the same
     if (recovering && c.type === 'SurvivesReboot') continue
     const [text, ...place] = words[c.type]!(c)
-    const [to, action] = lacks(n, place[0]) ? ['nodes', 'Nodes'] : place
+    const [to, action] = lacks(n, place[0]) ? (instead[c.type] ?? ['nodes', 'Nodes']) : place
     out.push({
       kind: c.type,
       tone,

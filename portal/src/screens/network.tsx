@@ -41,6 +41,7 @@ const NotOffered = lazyPage(() => import('./operate/attached'), 'NotOffered')
 const Deleted = lazyPage(() => import('./operate/deleted'), 'Deleted')
 const Upgrades = lazyPage(() => import('./operate/upgrades'), 'Upgrades')
 const Recovery = lazyPage(() => import('./recovery/recovery'), 'Recovery')
+const KeeperStep = lazyPage(() => import('./recovery/keeper_step'), 'KeeperStep')
 const NetworkSettings = lazyPage(() => import('./operate/network_settings'), 'NetworkSettings')
 
 // These pages are the word of the managed service anyway, so they stay readable while a new key is not proven.
@@ -84,7 +85,7 @@ export function NetworkPages({ name }: { name: string }) {
   const n = q.data
   const p: PageProps = { n, trust }
   const changed = trust.state === 'changed'
-  const [, , , page = '', below] = path.toLowerCase().split('/')
+  const [, , , page = ''] = path.toLowerCase().split('/')
   const blocked = changed && !REPORTED.includes(page)
   const at = '/networks/:name'
   return (
@@ -95,6 +96,7 @@ export function NetworkPages({ name }: { name: string }) {
       <Recognition key={`known ${n.name}`} {...p} />
       {changed && <IdentityChanged key={trust.current} {...p} />}
       <Upkeep {...p} />
+      {n.attached && <KeeperStep key={`keeper ${n.name}`} {...p} asks={['', 'members', 'recovery'].includes(page)} />}
       {/* The work above goes on when a page fails. */}
       <Boundary path={path}>
         <Switch>
@@ -105,16 +107,19 @@ export function NetworkPages({ name }: { name: string }) {
               </Title>
               {outage(n) && <p>The managed service reports that this network is down.</p>}
               <p className="prose">
-                This page verifies or signs for the service, so it waits until the new identity is proven. You can read
-                the <Link href={`/networks/${n.name}/logs`}>logs</Link>, nodes, incidents, metrics and backups
-                meanwhile.
+                This page verifies or signs for the service, so it waits until the new identity is proven.{' '}
+                {!n.attached && (
+                  <>
+                    You can read the <Link href={`/networks/${n.name}/logs`}>logs</Link>, nodes, incidents, metrics and
+                    backups meanwhile.
+                  </>
+                )}
               </p>
             </Route>
           )}
-          {/* A transaction's receipt needs no ledger file. */}
-          {lacks(n, page) && !(page === 'ledger' && below) && (
+          {lacks(n, page) && (
             <Route>
-              <NotOffered {...p} />
+              <NotOffered {...p} page={page} />
             </Route>
           )}
           <Route path={at}>

@@ -58,13 +58,17 @@ function OfMember({ n, id, last }: { n: PageProps['n']; id: string; last: boolea
   if (isPending)
     return (
       <Notice tone="info">
-        <Name>{name}</Name> is joining with the key in this browser…
+        <p>
+          <Name>{name}</Name> is joining with the key in this browser…
+        </p>
       </Notice>
     )
   return doneAt ? (
     <>
       <Notice tone="healthy">
-        <Name>{name}</Name> is active.
+        <p>
+          <Name>{name}</Name> is active.
+        </p>
       </Notice>
       {last && data && (
         <Notice tone={data.warnings.length ? 'attention' : 'info'}>

@@ -95,7 +95,7 @@ function FirstSteps({ n, trust, otherwise }: Props) {
           (example.access.guide ? guideStep : pageStep)(n, example, progress.data?.hasRealParty ?? !!facts?.hasUsers),
         ]
       : [isLedger(n) ? entryStep(n, !!marks?.verified) : appStep(n, hasApp)]),
-    membersStep(n, shared),
+    ...(n.personal ? [] : [membersStep(n, shared)]),
   ]
   const left = steps.filter(s => !s.done)
   const finished = !left.length

@@ -30,6 +30,9 @@ export function Select({
   )
 }
 
+// Below a long form, a failure would be out of sight.
+const intoView = (failure: HTMLElement | null) => failure?.scrollIntoView({ block: 'center' })
+
 // FormDialog sends one change. It closes if that succeeds, and else shows the error.
 export function FormDialog({
   title,
@@ -64,7 +67,11 @@ export function FormDialog({
         }}
       >
         {children}
-        {error !== undefined && <ProblemView error={error} />}
+        {error !== undefined && (
+          <div ref={intoView}>
+            <ProblemView error={error} />
+          </div>
+        )}
         <div className="row end">
           <Button onPress={onClose}>Cancel</Button>
           <Button kind="primary" type="submit" danger={danger} disabled={busy || incomplete}>

@@ -103,13 +103,20 @@ export function Invite({ hash, onDone }: { hash: string; onDone: () => void }) {
       </Title>
       {error !== undefined && <ProblemView error={error} />}
       <InvitedTo i={i} />
-      {i.role === 'member' && i.nodes === 'confidential' && (
+      {i.role === 'member' && (i.attached || i.nodes === 'confidential') && (
         <Panel title="Before you create a key">
+          {i.attached && (
+            <p className="prose">
+              Each party of this network should vote in its own portal. If your own party runs this server, go on below.
+            </p>
+          )}
           <OwnPortal next="open your link with the address that this prints in place of the server’s" />
-          <p className="prose">
-            Ask the person who invited you for the policy file that names the nodes’ code, and not the operator. You
-            need it to verify the nodes on <i>Trust</i>, and to approve a recovery.
-          </p>
+          {i.nodes === 'confidential' && (
+            <p className="prose">
+              Ask the person who invited you for the policy file that names the nodes’ code, and not the operator. You
+              need it to verify the nodes on <i>Trust</i>, and to approve a recovery.
+            </p>
+          )}
         </Panel>
       )}
       <div className="cols">
@@ -150,6 +157,15 @@ export function Invite({ hash, onDone }: { hash: string; onDone: () => void }) {
                     : 'The members vote to add you. A key that you create here then joins by itself: it signs that you accept the network’s rules and nodes.'}
                 </div>
               </li>
+              {i.attached && (
+                <li>
+                  <Icon name="recovery" />
+                  <div className="body">
+                    You set up a keeper: a small program on a machine that is always on. It approves recoveries for you,
+                    which a browser cannot do in this network.
+                  </div>
+                </li>
+              )}
             </ol>
           )}
         </Panel>

@@ -72,23 +72,25 @@ export function Settings({ signedIn }: { signedIn?: boolean }) {
           </Check>
         </Panel>
         <div className="stack wide">
-          <Panel
-            title="Session"
-            actions={signedIn !== false && <Button onPress={() => void signOut().catch(setError)}>Sign out</Button>}
-          >
-            {error && <Notice tone="failed">You are still signed in. {error.message}</Notice>}
-            {signedIn === false ? (
-              <p className="muted">You are not signed in.</p>
-            ) : (
-              <Facts
-                rows={[
-                  ['Signed in as', plain(session?.name || nameOf(session?.who ?? '') || '…')],
-                  ...(session?.via ? ([['By', plain(session.via)]] as [string, string][]) : []),
-                  ['Ends', <DateTime at={session?.until} none="…" />],
-                ]}
-              />
-            )}
-          </Panel>
+          {!session?.personal && (
+            <Panel
+              title="Session"
+              actions={signedIn !== false && <Button onPress={() => void signOut().catch(setError)}>Sign out</Button>}
+            >
+              {error && <Notice tone="failed">You are still signed in. {error.message}</Notice>}
+              {signedIn === false ? (
+                <p className="muted">You are not signed in.</p>
+              ) : (
+                <Facts
+                  rows={[
+                    ['Signed in as', plain(session?.name || nameOf(session?.who ?? '') || '…')],
+                    ...(session?.via ? ([['By', plain(session.via)]] as [string, string][]) : []),
+                    ['Ends', <DateTime at={session?.until} none="…" />],
+                  ]}
+                />
+              )}
+            </Panel>
+          )}
           <Panel title="About">
             <Facts
               rows={[
@@ -106,7 +108,7 @@ export function Settings({ signedIn }: { signedIn?: boolean }) {
           </Panel>
         </div>
       </div>
-      {signedIn !== false && (
+      {signedIn !== false && !session?.personal && (
         <Suspense>
           <Sessions />
         </Suspense>

@@ -28,6 +28,8 @@ import { splitSource, type Texts } from '../../changes/source'
 import { Crumb, type PageProps } from '../../network/page'
 import { SignDialog } from '../../signing/dialog'
 import { toSign } from '../../signing/message'
+import { lacks } from '../../network/kind'
+import { StalledMigration } from './stalled_migration'
 import { Versions } from './versions'
 import { ForVoters } from '../../network/voter'
 
@@ -100,6 +102,7 @@ export function AppPage({ n }: PageProps) {
   return (
     <>
       <Title crumb={<Crumb n={n} />}>Application</Title>
+      <StalledMigration n={n} />
       <Panel
         flush
         title={
@@ -215,7 +218,7 @@ export function AppPage({ n }: PageProps) {
           )}
         </Panel>
       </div>
-      {application !== 'native' && <Versions n={n} />}
+      {application !== 'native' && !lacks(n, 'tables') && <Versions n={n} />}
       <SignDialog
         network={n.name}
         title="Propose this version"

@@ -1,6 +1,7 @@
 // The response to a call of the console, with the receipt of what it wrote.
 import { useQuery } from '@tanstack/react-query'
 import { Link } from 'wouter'
+import { lacks } from '../../network/kind'
 import type { Outcome } from '../../call/once'
 import { indented, readable } from '../../ui/data'
 import { Badge, Button, Copyable, Facts, Notice, Panel, ProblemView, Status, bytes, download, plain } from '../../ui/ui'
@@ -108,9 +109,11 @@ function Receipt({ n, trust, tx, receipt }: PageProps & { tx: string; receipt: N
           <Button onPress={() => download(`receipt-${tx}.json`, savedReceipt(receipt), 'application/json')}>
             Download receipt
           </Button>
-          <Link className="button" href={`/networks/${n.name}/tables?${new URLSearchParams({ at: tx })}`}>
-            Public tables
-          </Link>
+          {!lacks(n, 'tables') && (
+            <Link className="button" href={`/networks/${n.name}/tables?${new URLSearchParams({ at: tx })}`}>
+              Public tables
+            </Link>
+          )}
         </div>
         {q.data?.steps && (
           <details>

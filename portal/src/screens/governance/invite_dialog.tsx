@@ -88,6 +88,12 @@ export function InviteDialog({ n, onClose }: { n: api.Network; onClose: () => vo
           if (names.length && !busy) void create()
         }}
       >
+        {n.attached && (
+          <Notice tone="info">
+            Whoever runs this server can sign with the keys that people use on its pages. Another party should vote on
+            its own server, or in a portal on its own machine. A member whose key is in a browser also needs a keeper.
+          </Notice>
+        )}
         <Field
           label="Organisations"
           rows={2}

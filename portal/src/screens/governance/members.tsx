@@ -47,7 +47,7 @@ export function Members({ n, trust }: PageProps) {
   const [adding, setAdding] = useState(false)
   const { mayVote } = useVote()
   // An owner needs no vote to make a link, also one for a new key of their own.
-  const mayInvite = mayVote || !n.refused?.grant
+  const mayInvite = !n.personal && (mayVote || !n.refused?.grant)
   const [inviting, setInviting] = useState(new URLSearchParams(useSearch()).has('invite'))
   const [importing, setImporting] = useState(false)
   const [removing, setRemoving] = useState<api.Member>()
@@ -135,7 +135,11 @@ export function Members({ n, trust }: PageProps) {
                 value: m => plain(memberName(m, m.memberId)),
                 cell: m => (
                   <>
-                    {isOperator(m) && <span className="tag">operator</span>}{' '}
+                    {isOperator(m) && (
+                      <span className="tag">
+                        {n.status.nodes?.some(s => s.host === m.memberId) ? 'host' : 'operator'}
+                      </span>
+                    )}{' '}
                     {isHeld(m) && <span className="tag">key here</span>}
                   </>
                 ),
@@ -172,7 +176,7 @@ export function Members({ n, trust }: PageProps) {
                 kind: 'actions',
                 name: 'Actions',
                 width: 280,
-                hidden: !mayInvite && !members.some(m => m.status !== 'Active' && mayJoinAs(m)),
+                hidden: !mayInvite && !mayVote && !members.some(m => m.status !== 'Active' && mayJoinAs(m)),
                 cell: m => (
                   <span className="row">
                     {mayInvite && !isOperator(m) && (

@@ -31,6 +31,7 @@ import { rollbackTitle, useRollback } from '../../changes/rollback'
 import { Differs } from '../../changes/source_status'
 import { Comments } from './comments'
 import { useActionsTitle } from '../../network/described'
+import { lacks } from '../../network/kind'
 import { memberName, useMembers } from '../../network/members'
 import { Crumb, type PageProps } from '../../network/page'
 import { Export, tones } from './proposals'
@@ -248,7 +249,16 @@ function Proposal({ id, ...page }: PageProps & { id: string }) {
       <div className="cols">
         {(tally || state === 'Open') && <Votes tally={tally} ballots={p?.ballotCount ?? known!.ballots} held={held} />}
         <Panel title="Timeline" actions={<Export network={n.name} id={id} disabled={!known} />}>
-          {steps.length > 0 && <Timeline network={n.name} id={id} steps={steps} digest={digest} doubt={doubt} />}
+          {steps.length > 0 && (
+            <Timeline
+              network={n.name}
+              id={id}
+              steps={steps}
+              digest={digest}
+              doubt={doubt}
+              hasLedger={!lacks(n, 'ledger')}
+            />
+          )}
           {!steps.length && (
             <p className="muted">
               {history.error instanceof Problem && history.error.status !== 404

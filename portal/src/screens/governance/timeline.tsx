@@ -127,12 +127,14 @@ export function Timeline({
   steps,
   digest,
   doubt,
+  hasLedger,
 }: {
   network: string
   id: string
   steps: Step[]
   digest?: string
   doubt?: Checked // the steps could be those of another proposal
+  hasLedger: boolean
 }) {
   const checks = useDerived(() => Promise.all(steps.map(s => checkStep(s, id, digest))), [steps, id, digest]).value
   return (
@@ -168,7 +170,11 @@ export function Timeline({
               <span className="small muted">
                 <DateTime at={(c?.createdAt ?? s.at) * 1000 || undefined} none="Time unknown" />
                 {' · '}
-                <Link href={`/networks/${network}/ledger/${s.transactionId}`}>Transaction {s.transactionId}</Link>
+                {hasLedger ? (
+                  <Link href={`/networks/${network}/ledger/${s.transactionId}`}>Transaction {s.transactionId}</Link>
+                ) : (
+                  `Transaction ${s.transactionId}`
+                )}
               </span>
               {ballot && (
                 <details>

@@ -19,7 +19,7 @@ export function NotifyMe({ n }: { n: api.Network }) {
   const who = useQuery({ queryKey: ['session'], queryFn: api.session, enabled: false }).data?.who
   // A network that is down lists no members, but they must be able to stop its alerts.
   const signedInAsMember = error ? !!who?.startsWith('key:') : members.some(m => who === `key:${m.memberId}`)
-  if (!signedInAsMember && !held.length) return null
+  if (n.personal || (!signedInAsMember && !held.length)) return null
   return (
     <>
       <Button onPress={() => setOpen(true)}>Notify me</Button>

@@ -1,5 +1,5 @@
 import { useQuery } from '@tanstack/react-query'
-import { Suspense, useMemo } from 'react'
+import { Suspense, useMemo, useState } from 'react'
 import { Link, useLocation, useSearch } from 'wouter'
 import { Problem } from '../../api/http'
 import * as api from '../../api/portal'
@@ -32,6 +32,7 @@ import {
   taskKey,
 } from '../../network/state'
 
+const AttachDialog = lazyPage(() => import('../../network/attach'), 'AttachDialog')
 const DeletedNetworks = lazyPage(() => import('./deleted_networks'), 'DeletedNetworks')
 
 const order = ['failed', 'attention', 'unknown', 'working', 'stopped', 'healthy']
@@ -64,6 +65,7 @@ export function Networks() {
   const q = useQuery({ queryKey: ['summary'], queryFn: api.summary, refetchInterval: 15e3 })
   const [, go] = useLocation()
   const filter = new URLSearchParams(useSearch()).get('q') ?? ''
+  const [attaching, setAttaching] = useState(false)
   const all = q.data?.networks ?? []
   const ranked = useMemo(() => rank(q.data?.networks ?? []), [q.data])
   const shown = ranked.filter(r => r.words.includes(filter.toLowerCase())).map(r => r.n)
@@ -77,11 +79,15 @@ export function Networks() {
     <>
       <Title
         actions={
-          !hasNoRole && (
-            <CreateLink href="/new-network" why={refusal}>
-              <Icon name="add" />
-              Create network
-            </CreateLink>
+          !hasNoRole &&
+          !all[0]?.personal && (
+            <>
+              {q.data?.mayAttach && <Button onPress={() => setAttaching(true)}>Attach a service</Button>}
+              <CreateLink href="/new-network" why={refusal}>
+                <Icon name="add" />
+                Create network
+              </CreateLink>
+            </>
           )
         }
       >
@@ -150,7 +156,7 @@ export function Networks() {
               columns={[
                 { kind: 'name', name: 'Name', value: n => n.name },
                 { kind: 'status', name: 'State', value: stateOf, width: 170 },
-                { kind: 'text', name: 'Kind', value: kindOf, hidden: !all.some(isLedger) },
+                { kind: 'text', name: 'Kind', value: kindOf, hidden: !all.some(n => isLedger(n) || n.attached) },
                 { kind: 'text', name: 'Nodes', value: readyWords },
                 { kind: 'time', name: 'Last backup', value: n => n.status.lastBackup?.at, bare: true },
                 { kind: 'text', name: 'Certificate', cell: n => <CertificateDays n={n} />, extra: true },
@@ -177,6 +183,7 @@ export function Networks() {
           </section>
         </>
       )}
+      <Suspense>{attaching && <AttachDialog onClose={() => setAttaching(false)} />}</Suspense>
       <Suspense>{q.data && <DeletedNetworks present={all.map(n => n.name)} />}</Suspense>
     </>
   )

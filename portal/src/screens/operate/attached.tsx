@@ -1,27 +1,35 @@
 // What the portal says in place of that which only hosts and members can do for an attached network.
 import { Link } from 'wouter'
 import * as commands from '../../commands'
+import { useTrustFileDownload } from '../../connect/trust_file'
 import { Crumb, type PageProps } from '../../network/page'
 import { outage } from '../../network/state'
-import { Cli, Notice, Title } from '../../ui/ui'
+import { Cli, Notice, Panel, Title } from '../../ui/ui'
 
 const Manual = () => <Link href="/docs/reference/managed-networks#attached-networks">Attached networks</Link>
 
-export function NotOffered({ n }: PageProps) {
+function whyNot({ n }: PageProps, page: string) {
+  if (/^(requests|logs|incidents|upgrades)$/.test(page))
+    return 'Others run the nodes of this network, so only they see what the nodes log, and only they upgrade them.'
+  return n.personal
+    ? 'This page needs a server, and this portal runs without one.'
+    : 'This server cannot read the network’s ledger files. Under Settings, an owner can attach it again, with an address for files.'
+}
+
+export function NotOffered({ page, ...p }: PageProps & { page: string }) {
   return (
     <>
-      <Title crumb={<Crumb n={n} />}>Not on this server</Title>
+      <Title crumb={<Crumb n={p.n} />}>Not in this portal</Title>
       <p className="prose">
-        This network is attached, so only its hosts have the nodes’ logs, and only they upgrade the nodes.{' '}
-        {!n.attached?.hasFiles && 'For the ledger and for backups, an owner attaches it with an address for files. '}
-        See <Manual />.
+        {whyNot(p, page)} See <Manual />.
       </p>
     </>
   )
 }
 
 // AttachedOutage replaces the steps of a recovery. Each host offers a ledger under its own key, and the page can compare none.
-export function AttachedOutage({ n }: Pick<PageProps, 'n'>) {
+export function AttachedOutage({ n, trust }: PageProps) {
+  const { button, warning } = useTrustFileDownload({ n, trust })
   return (
     <>
       <Title crumb={<Crumb n={n} />}>Recovery</Title>
@@ -29,9 +37,16 @@ export function AttachedOutage({ n }: Pick<PageProps, 'n'>) {
       <p className="prose">
         This server does not run the nodes. If too few of them return, the hosts start a{' '}
         <Link href="/docs/operate/disaster-recovery#offers-of-seats">recovery</Link>, and the members’ keepers approve
-        it. A member without a keeper needs a copy of the key, from <Link href="/keys">Keys</Link>, and runs:
+        it. This page then follows by itself.
       </p>
-      <Cli line={commands.approveRecovery(n.status.appUri)} />
+      <Panel title="If you have no keeper" actions={button}>
+        {warning}
+        <p className="prose">
+          Save your key file under <Link href="/keys">Keys</Link>, and the trust file. Pass the key file to{' '}
+          <code>--as</code>:
+        </p>
+        <Cli line={commands.approveOffer(n.status.appUri)} />
+      </Panel>
     </>
   )
 }

@@ -7,6 +7,7 @@ import * as api from '../../api/portal'
 import { setDeleteProtection, setRunning } from '../../intents'
 import {
   Address,
+  Button,
   DateTime,
   EmptyState,
   Facts,
@@ -20,6 +21,7 @@ import {
   duration,
 } from '../../ui/ui'
 import { Act } from '../../network/act'
+import { AttachDialog } from '../../network/attach'
 import { curveNames } from '../../network/curve'
 import { kindOf } from '../../network/kind'
 import { ShowHousekeeping, isRoutineOperation } from '../../network/housekeeping'
@@ -29,6 +31,7 @@ import { DeleteNetwork } from './deletion'
 
 export function NetworkSettings({ n }: PageProps) {
   const [housekeeping, setHousekeeping] = useState(false)
+  const [attaching, setAttaching] = useState(false)
   const ops = useQuery({
     queryKey: ['network', n.name.toLowerCase(), 'operations'],
     queryFn: () => api.operations(n.name),
@@ -40,12 +43,13 @@ export function NetworkSettings({ n }: PageProps) {
   return (
     <>
       <Title crumb={<Crumb n={n} />}>Settings</Title>
+      {attaching && <AttachDialog again={n} onClose={() => setAttaching(false)} />}
       <div className="cols">
         <Panel title="Configuration">
           <Facts
             rows={[
               ['Kind', n.attached ? 'Attached: others run the nodes' : kindOf(n)],
-              ['Curve', n.curve ? curveNames[n.curve] : 'not known yet'],
+              ...(n.attached ? [] : [['Curve', n.curve ? curveNames[n.curve] : 'not known yet'] as [string, string]]),
               ['Location', n.location],
               ['Resource group', n.group],
               ['Nodes', <Link href={`/networks/${n.name}/nodes`}>{count(n.nodeCount, 'node')}</Link>],
@@ -68,9 +72,22 @@ export function NetworkSettings({ n }: PageProps) {
             ]}
           />
         </Panel>
-        <Panel title={n.attached ? 'Delete' : 'Pause and delete'}>
+        <Panel title={n.attached ? 'Attach and delete' : 'Pause and delete'}>
           <ul className="steps settings">
-            {!n.attached && (
+            {n.attached ? (
+              <Setting
+                name="Addresses and trust file"
+                text={
+                  n.attached.hasFiles
+                    ? 'The server reads the nodes and their ledger files.'
+                    : 'The server has no address for ledger files, so it makes no backups.'
+                }
+              >
+                <Button why={n.refused?.grant} onPress={() => setAttaching(true)}>
+                  Attach again
+                </Button>
+              </Setting>
+            ) : (
               <Setting
                 name={paused ? 'The network is paused' : 'Pause'}
                 text={

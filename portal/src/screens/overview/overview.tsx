@@ -2,6 +2,7 @@
 import { Suspense } from 'react'
 import { Link } from 'wouter'
 import { lazyPage } from '../../app/lazy'
+import { lacks } from '../../network/kind'
 import type { PageProps } from '../../network/page'
 import { ready, readyWords, stale, stateOf } from '../../network/state'
 import { Badge, Name, Time, Title } from '../../ui/ui'
@@ -23,11 +24,17 @@ export function Overview({ n, trust, old }: PageProps & { old: boolean }) {
       : (['attention', 'New identity'] as const)
   const lead = !old && !stale(n) && (
     <>
-      Nodes: <Link href={`${at}/nodes`}>{readyWords(n)}</Link>. Last backup:{' '}
-      <Link href={`${at}/backups`}>
-        <Time at={n.status.lastBackup?.at} />
-      </Link>
-      .
+      Nodes: <Link href={`${at}/nodes`}>{readyWords(n)}</Link>.
+      {!lacks(n, 'backups') && (
+        <>
+          {' '}
+          Last backup:{' '}
+          <Link href={`${at}/backups`}>
+            <Time at={n.status.lastBackup?.at} />
+          </Link>
+          .
+        </>
+      )}
     </>
   )
   return (

@@ -76,7 +76,10 @@ function trustTasks(p: PageProps, { data: state, error }: ReturnType<typeof useF
     lines.push({ tone: 'attention', text, to: `/networks/${p.n.name}/trust`, action: 'See why' })
   }
   if (error) lines.push({ tone: 'unknown', text: `Your trust file could not be checked. ${plain(error.message)}` })
-  if (p.trust.pin?.how === 'first seen') {
+  if (p.trust.pin?.how === 'first seen' && p.n.attached) {
+    const text = 'Import your trust file, or check with another member that this is the right service.'
+    lines.push({ kind: 'compare', tone: 'attention', text, to: `/networks/${p.n.name}/trust?import`, action: 'Import' })
+  } else if (p.trust.pin?.how === 'first seen') {
     const text = 'Check with another member or the operator that this is the right service.'
     lines.push({ kind: 'compare', tone: 'attention', text, to: '/keys', action: 'Compare' })
   }

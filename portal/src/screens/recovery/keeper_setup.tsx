@@ -8,6 +8,7 @@ import { unbase64 } from '../../crypto/bytes'
 import type { Pin } from '../../crypto/db'
 import type { KeeperFile } from '../../crypto/keeper_file'
 import type { Held } from '../../crypto/keys'
+import { hasSeats } from '../../network/kind'
 import { handOverKeeper } from '../../signing/keeper'
 import { OwnPortal } from '../../signing/own_portal'
 import { ProblemView } from '../../ui/states'
@@ -20,14 +21,26 @@ interface Props {
   onClose: () => void
 }
 
+function hostingOf(n: api.Network): commands.Hosting {
+  if (!n.attached) return 'operator'
+  return hasSeats(n) ? 'seats' : 'member'
+}
+
 export function SetUpKeeper({ n, pin, own, onClose }: Props) {
   const hardware = !!(pin?.lastState?.anchor ?? pin?.anchor)?.hardware
-  const setUp = (own ? commands.setUpKeeperFromFile : commands.setUpKeeper)(n.status.appUri, !hardware)
+  const hosting = hardware ? 'hardware' : hostingOf(n)
+  const setUp = (own ? commands.setUpKeeperFromFile : commands.setUpKeeper)(n.status.appUri, hosting)
   return (
     <Dialog title="Set up a keeper" open onClose={onClose}>
+      {n.attached && own && (
+        <p className="prose">
+          <b>A browser cannot approve a recovery of this network, so you need a keeper.</b>
+        </p>
+      )}
       <p className="prose">
-        A keeper is a small program on a machine that is always on, and that the operator does not control. After a
-        reboot of the nodes, it checks the recovery and approves it for you. Your IT department can run it.
+        A keeper is a small program on a machine that is always on, and that{' '}
+        {n.attached ? 'no other party controls' : 'the operator does not control'}. After a reboot of the nodes, it
+        checks the recovery and approves it for you. Your IT department can run it.
       </p>
       {own ? (
         <HandOver network={n.name} own={own} hardware={hardware} setUp={setUp} />
@@ -40,6 +53,12 @@ export function SetUpKeeper({ n, pin, own, onClose }: Props) {
         source, or verify a package. Do not take the operator’s copy unverified.
       </p>
       <Cli line={setUp} />
+      {hosting === 'member' && (
+        <p className="prose">
+          <code>host_cert.pem</code> is the certificate of the member who would start the nodes for a recovery. Get it
+          from that member.
+        </p>
+      )}
       {own && (
         <p className="prose">
           It asks for the file’s passphrase, and lists the members whom the keeper will follow. Check that list, and

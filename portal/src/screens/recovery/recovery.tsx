@@ -105,7 +105,7 @@ export function Recovery({ n, trust, old }: PageProps & { old: boolean }) {
     if (dueProposal) setProposing(dueProposal)
     if (dueShare || dueProposal) go(path, { replace: true })
   }, [dueShare, dueProposal, go, path])
-  if (n.attached && outage(n)) return <AttachedOutage n={n} />
+  if (n.attached && outage(n)) return <AttachedOutage n={n} trust={trust} />
   if (cannotOpen(n))
     return (
       <>
@@ -126,12 +126,6 @@ export function Recovery({ n, trust, old }: PageProps & { old: boolean }) {
       >
         Recovery
       </Title>
-      {n.attached && held.some(k => holders.some(m => m.memberId === k.memberId && !m.keeper?.key)) && (
-        <Notice tone="attention">
-          Your key holds a recovery share, and has no keeper. This portal cannot approve the recovery of an attached
-          network, so set up a keeper below.
-        </Notice>
-      )}
       {done && running && <Notice tone="healthy">Recovery share submitted.</Notice>}
       {recovering && opening.error && <ProblemView error={opening.error} retry={() => void opening.refetch()} />}
       {changed && !lost && loaded && <Approve n={n} trust={trust} held={held} threshold={threshold} />}

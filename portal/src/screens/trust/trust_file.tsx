@@ -27,7 +27,8 @@ export function WhatITrust(p: PageProps & { pin: Pin }) {
   const { data: state, error, refetch, isLoading } = useFileState(p)
   const [reviewed, review] = useState<Pin>()
   const [path, navigate] = useLocation()
-  const asked = new URLSearchParams(useSearch()).has('sign-members') // by the to-do list, for the files of others
+  const search = new URLSearchParams(useSearch())
+  const asked = search.has('sign-members') // by the to-do list, for the files of others
   const { button, warning } = useTrustFileDownload(p)
   const own = ownTrustFile(pin)
   const reviewButton = !n.refused?.govern && <Button onPress={() => review(pin)}>Review the members</Button>
@@ -62,7 +63,7 @@ export function WhatITrust(p: PageProps & { pin: Pin }) {
       {error && <p className="small muted">Cannot bring the file up to date: {plain(error.message)}</p>}
       {/* Every page says which approvals are missing. */}
       {state?.unsigned && <div className="row">{reviewButton}</div>}
-      <details>
+      <details open={search.has('import')}>
         <summary>Import a trust file</summary>
         <Drop label="Trust file from a member, not from the operator" onFiles={take} />
       </details>

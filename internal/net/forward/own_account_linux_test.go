@@ -1,4 +1,4 @@
-package proxycmd
+package forward
 
 import (
 	"io"
@@ -12,12 +12,11 @@ import (
 	"testing"
 
 	"synod/internal/lab/testkit"
-	"synod/internal/net/forward"
 )
 
 func TestOnlyTheOwnAccountIsServed(t *testing.T) {
 	server := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, "my PIN") }))
-	keepToOwnAccount(server.Config)
+	KeepToOwnAccount(server.Config, "proxy", "Pass --any-account.")
 	server.Start()
 	defer server.Close()
 	curl := func(as *syscall.Credential) string {
@@ -40,14 +39,14 @@ func TestOnlyTheOwnAccountIsServed(t *testing.T) {
 
 // The kernel names root as the owner of a closed socket, so anybody could write through root's proxy and leave at once.
 func TestClosedConnectionIsNobodys(t *testing.T) {
-	listener := testkit.Must(forward.Listen(t.Context(), "127.0.0.1:0"))
+	listener := testkit.Must(Listen(t.Context(), "127.0.0.1:0"))
 	defer listener.Close()
 	caller := testkit.Must((&net.Dialer{}).DialContext(t.Context(), "tcp", listener.Addr().String()))
 	conn := testkit.Must(listener.Accept())
 	defer conn.Close()
-	testkit.NoError(t, forward.CheckAccount(conn))
+	testkit.NoError(t, CheckAccount(conn))
 	testkit.NoError(t, caller.Close())
-	if forward.CheckAccount(conn) == nil {
+	if CheckAccount(conn) == nil {
 		t.Error("a closed socket counts as the own account's")
 	}
 }
