@@ -1,4 +1,4 @@
-//go:build e2e
+//go:build e2e && linux
 
 package main
 
@@ -32,15 +32,6 @@ import (
 )
 
 type object = map[string]any
-
-// TestMain has this process be a node, if it runs on a simulated machine.
-func TestMain(m *testing.M) {
-	if os.Getenv("SYNOD_SIMULATED_SNP") != "" {
-		main()
-		return
-	}
-	os.Exit(m.Run())
-}
 
 const (
 	policyText    = "package policy\n\nallow := input.build == 1\n"

@@ -1,6 +1,6 @@
 // A workload for the sandbox: it attests with simulated evidence, and writes one secret to standard output.
 //
-//   NODE_EXTRA_CA_CERTS=sb/service_cert.pem node workload.mjs https://127.0.0.1:8000/app bank/key/loans ['{"debug":true}']
+//   NODE_EXTRA_CA_CERTS=root.pem node workload.mjs https://127.0.0.1:8000/app bank/key/loans ['{"debug":true}']
 //
 // The last argument changes the simulated machine. A real workload uses a client of Confidential Containers instead.
 import { createDecipheriv, createHash, createPublicKey, diffieHellman, generateKeyPairSync } from 'node:crypto'
