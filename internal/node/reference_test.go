@@ -21,7 +21,7 @@ that a node serves at ` + "`/node/api`, `/gov/api?api-version=2024-07-01` and `/
 
 - Routes under ` + "`/app`" + ` belong to the application, except for those in the first section.
 - Bodies are JSON. [Error codes](errors.md) lists the codes of errors.
-- [Networking](../operate/networking.md) describes forwarding and redirects, and how to wait for the commit.
+- The [call protocol](call-protocol.md) describes forwarding, redirects and retries.
 - *Member, signed*: the body is a COSE_Sign1 message (RFC 9052), signed with a member's key, with content type
   ` + "`application/cose`" + `. [Vote](../govern/vote.md) shows how to sign.
 `

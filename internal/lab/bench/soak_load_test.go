@@ -168,7 +168,7 @@ func (u *user) send(ctx context.Context, calls []call, end time.Time) (again []c
 	return again, nil
 }
 
-// temporary reports whether docs/operate/networking.md or docs/develop/history.md lets a client try again,
+// temporary reports whether docs/reference/call-protocol.md or docs/develop/history.md lets a client try again,
 // and counts the response.
 func (s *soak) temporary(a reply) bool {
 	var body struct{ Error struct{ Code string } }
