@@ -12,7 +12,7 @@ import (
 )
 
 // This file has all that Go knows about the engine besides the names of its functions: constants of
-// the public header quickjs.h, and the layout of a string. checkEngine compares them with the engine at start.
+// the public header quickjs.h. checkEngine compares them with the engine at start.
 
 // JSValue, with JS_NAN_BOXING. Values with a reference count have negative tags.
 const (
@@ -69,15 +69,6 @@ const (
 	propertyEnumAtom = 4
 )
 
-// JSString, of quickjs.c
-const (
-	stringLength     = 0 // offsets
-	stringFlags      = 4
-	stringCharacters = 24
-	stringIsWide     = 1 << 31 // in the length
-	stringKindMask   = 3 << 28 // in the flags: a slice of another string, or external
-)
-
 // memoryUsageSize has room for a JSMemoryUsage, whose first field is malloc_size.
 const memoryUsageSize = 512
 
@@ -132,14 +123,6 @@ func abiChecks(v *vm) []abiCheck {
 			return v.g.DefinePropertyValue(v.ctx, o, v.newAtom(name), valNull, flags) > 0
 		}
 	}
-	// The engine returns the string's own characters exactly if asciiView does.
-	ascii := func(want bool) func(value) bool {
-		return func(x value) bool {
-			p, view, ok := v.asciiView(x)
-			same := p == v.g.ToCStringLen(v.ctx, v.scratch+scratchOut, x) && len(view) == int(v.word(v.scratch+scratchOut))
-			return ok == want && same == want
-		}
-	}
 	const descriptor = `(d => [d.configurable, d.writable, d.enumerable].join())(Object.getOwnPropertyDescriptor(globalThis, `
 	return []abiCheck{
 		{"undefined", evalGlobal, is(valUndef)},
@@ -156,13 +139,6 @@ func abiChecks(v *vm) []abiCheck {
 		{"new Uint8Array(1)", evalGlobal, func(o value) bool { return v.g.TypedArrayType(o) == typedUint8 }},
 		{"'a'", evalGlobal, isString},
 		{"'a'.repeat(20000) + 'b'.repeat(20000)", evalGlobal, isString},
-		{"'a'.repeat(300)", evalGlobal, ascii(true)},
-		{`'a'.repeat(300) + '\xe9'`, evalGlobal, ascii(false)},
-		{`'\u0101'`, evalGlobal, ascii(false)},
-		{"'a'.repeat(20000).slice(1)", evalGlobal, ascii(false)},
-		{`s => s === "a,bc" && (s + "d").length === 5 && { "a,bc": true }[s]`, evalGlobal, func(f value) bool {
-			return v.invoke(f, v.newList([][]byte{[]byte("a"), []byte("bc")})) == valTrue
-		}},
 		{"Symbol()", evalGlobal, counted},
 		{"2n ** 99n", evalGlobal, counted},
 		{"(function () { return this })()", evalStrict, is(valUndef)},

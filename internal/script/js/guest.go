@@ -45,8 +45,6 @@ type guest interface {
 	ComputeMemoryUsage(rt, out int32)
 
 	NewStringLen(ctx, ptr, n int32) value
-	NewStringUTF16(ctx, ptr, n int32) value
-	ToString(ctx int32, v value) value
 	ToCStringLen(ctx, outLen int32, v value) int32
 	FreeCString(ctx, ptr int32)
 	NewAtomLen(ctx, ptr, n int32) int32

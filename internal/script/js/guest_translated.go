@@ -69,12 +69,6 @@ func (t *translated) SetGCThreshold(rt, bytes int32)       { t.m.XJS_SetGCThresh
 func (t *translated) ComputeMemoryUsage(rt, out int32)     { t.m.XJS_ComputeMemoryUsage(rt, out) }
 func (t *translated) NewStringLen(ctx, ptr, n int32) value { return t.m.XJS_NewStringLen(ctx, ptr, n) }
 
-func (t *translated) NewStringUTF16(ctx, ptr, n int32) value {
-	return t.m.XJS_NewStringUTF16(ctx, ptr, n)
-}
-
-func (t *translated) ToString(ctx int32, v value) value { return t.m.XJS_ToString(ctx, v) }
-
 func (t *translated) ToCStringLen(ctx, outLen int32, v value) int32 {
 	return t.m.XJS_ToCStringLen2(ctx, outLen, v, 0)
 }

@@ -229,12 +229,6 @@ func (i *interpreted) NewStringLen(ctx, ptr, n int32) value {
 	return i.value("JS_NewStringLen", u(ctx), u(ptr), u(n))
 }
 
-func (i *interpreted) NewStringUTF16(ctx, ptr, n int32) value {
-	return i.value("JS_NewStringUTF16", u(ctx), u(ptr), u(n))
-}
-
-func (i *interpreted) ToString(ctx int32, v value) value { return i.value("JS_ToString", u(ctx), u(v)) }
-
 func (i *interpreted) ToCStringLen(ctx, outLen int32, v value) int32 {
 	return i.int("JS_ToCStringLen2", u(ctx), u(outLen), u(v), 0)
 }

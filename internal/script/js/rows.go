@@ -94,30 +94,7 @@ func rowsPage(h *rowsHost, t *rows.Table, a args) value {
 	if page.HasMore {
 		last = h.v.newHex(page.Last)
 	}
-	return h.v.newArray(h.v.newList(page.Rows), last)
-}
-
-// newList makes a string of texts with commas between them. It joins them in the engine's memory, which saves a copy.
-func (v *vm) newList(texts [][]byte) value {
-	size := 0
-	for _, text := range texts {
-		size += len(text) + 1
-	}
-	p := v.g.Malloc(int32(size) + 2) //nolint:gosec // Page has held as much within the heap's limit
-	if p == 0 {
-		panic(errNoMemory)
-	}
-	list := v.g.Writable(p, size+2)[:0]
-	for i, text := range texts {
-		if i > 0 {
-			list = append(list, ',')
-		}
-		list = append(list, text...)
-	}
-	clear(list[len(list) : size+2])
-	joined := v.newStringAt(p, int32(len(list))) //nolint:gosec // as above
-	v.g.Free(p)
-	return joined
+	return h.v.newArray(h.v.newString(bytesAsString(page.Rows)), last)
 }
 
 func rowsVisit(h *rowsHost, t *rows.Table, a args) value {

@@ -239,28 +239,10 @@ func (v *vm) textBytes(x value) ([]byte, bool) {
 // textView is text without the copy: the bytes are valid until the next call into the engine.
 // The caller frees p with FreeCString; 0 means that it threw.
 func (v *vm) textView(x value) (p int32, view []byte) {
-	if tagOf(x) == tagRope {
-		return v.ropeView(x)
-	}
-	p, view, ok := v.asciiView(x)
-	if ok {
-		v.g.DupValue(v.ctx, x) // FreeCString releases the string
-		return p, view
-	}
 	if p = v.g.ToCStringLen(v.ctx, v.scratch+scratchOut, x); p == 0 {
 		return 0, nil
 	}
 	return p, v.g.Memory()[p:][:v.word(v.scratch+scratchOut)]
-}
-
-func (v *vm) ropeView(rope value) (p int32, view []byte) {
-	flat := v.g.ToString(v.ctx, rope)
-	if isException(flat) {
-		return 0, nil
-	}
-	p, view = v.textView(flat)
-	v.free(flat) // p has its own reference, and freeing moves no memory
-	return p, view
 }
 
 // copyOf is never nil, and has no spare room.

@@ -1,5 +1,7 @@
 package rows
 
+import "bytes"
+
 // pageRowsMax is the largest limit of a page.
 const pageRowsMax = 10_000
 
@@ -11,9 +13,9 @@ type Query struct {
 	Limit    int
 }
 
-// Page has the JSON of some rows. If more rows follow, Last is the key of the last one's entry.
+// Page has the JSON of some rows, with commas between them. If more rows follow, Last is the key of the last one's entry.
 type Page struct {
-	Rows    [][]byte
+	Rows    []byte
 	HasMore bool
 	Last    []byte
 }
@@ -32,20 +34,21 @@ func (t *Table) Page(h Host, q Query) (p Page, ok bool) {
 		entries = entries[:q.Limit]
 		p.HasMore, p.Last = true, entries[q.Limit-1].Key
 	}
-	p.Rows = make([][]byte, len(entries))
+	texts := make([][]byte, len(entries))
 	size := 0
 	for i, e := range entries {
 		if q.Index != "" {
 			e.Value, _ = h.Get(t.name, e.Value) // a missing row has no envelope
 		}
-		p.Rows[i], ok = t.rowOfPage(h, e.Value)
+		texts[i], ok = t.rowOfPage(h, e.Value)
 		if !ok {
 			return p, false
 		}
-		size += len(p.Rows[i]) + 1
+		size += len(texts[i]) + 1
 		h.Hold(size)
 	}
 	h.Spend(size)
+	p.Rows = bytes.Join(texts, []byte{','})
 	return p, true
 }
 

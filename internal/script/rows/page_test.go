@@ -1,7 +1,6 @@
 package rows
 
 import (
-	"bytes"
 	"fmt"
 	"testing"
 
@@ -48,8 +47,7 @@ func TestPageReadsOnlyItsRowsAndFillsInDefaults(t *testing.T) {
 	second := testkit.Must(ParseTable(fmt.Appendf(nil, declared, `{"b":[1],"a":"x"}`)))
 	page, ok := second.Page(h, Query{Index: "by.id", To: []byte{0xff}, Limit: 2})
 	const want = `{"id":0,"b":[1],"a":"x"},{"id":1,"b":null,"a":"x"}`
-	got := bytes.Join(page.Rows, []byte(","))
-	if !ok || string(got) != want || !page.HasMore || h.reads != 3+2 {
-		t.Errorf("got %s after %d reads, want %s after 3 entries and 2 rows", got, h.reads, want)
+	if !ok || string(page.Rows) != want || !page.HasMore || h.reads != 3+2 {
+		t.Errorf("got %s after %d reads, want %s after 3 entries and 2 rows", page.Rows, h.reads, want)
 	}
 }

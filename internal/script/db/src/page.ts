@@ -104,7 +104,5 @@ export function readPage<Item>(map: KvMap, query: Query, itemOf: (entry: KvEntry
 
 /** Takes a page whose items are JSON, and returns what JSON.stringify gives for the page of their values. */
 export function joinPage({ items, cursor }: Page<string>): string {
-  // The node's page is one long item. join and a template would each copy it, and + does not.
-  const rows = items.length === 1 ? items[0] : items.join(',')
-  return '{"items":[' + rows + (cursor === undefined ? ']}' : `],"cursor":"${cursor}"}`)
+  return `{"items":[${items.join(',')}]${cursor === undefined ? '' : `,"cursor":"${cursor}"`}}`
 }
