@@ -42,14 +42,40 @@ func (s *Store) dropOrphanedTarget(ctx context.Context, tx *sql.Tx, n *Network) 
 		return false, nil
 	}
 	roles, err := RowsOf(ctx, tx, scanRole, roleColumns)
-	own := slices.DeleteFunc(roles, func(r RoleAssignment) bool { return !slices.Contains(by.Names, r.Principal) })
-	if err != nil || Holds(own, Govern, n.ID.ResourceID()) {
+	if err != nil || by.mayRead(roles, n.ID) {
 		return false, err
 	}
-	result := "accepted: backups go to the default store, because " + by.Names[0] + " has chosen " + Redact(n.Desired.Backup.Target) + ", and may no longer read them"
+	entry := endOfTarget(*n)
 	n.Desired.Backup.Target = ""
 	n.Desired.Backup.ChosenBy = nil
-	return true, s.appendAudit(ctx, tx, AuditEntry{
-		Principal: "the server", Action: NetworkType + "/write", Target: n.ID.ResourceID(), Result: result, RequestID: NewGUID(),
-	})
+	return true, s.appendAudit(ctx, tx, entry)
+}
+
+// EndOrphanedTarget is dropOrphanedTarget for a network that another store keeps. drop gives it the default store there.
+func (s *Store) EndOrphanedTarget(ctx context.Context, n Network, drop func() error) error {
+	by := n.Desired.Backup.ChosenBy
+	if by == nil {
+		return nil
+	}
+	roles, err := s.RoleAssignments(ctx, by.Names...)
+	if err != nil || by.mayRead(roles, n.ID) {
+		return err
+	}
+	err = drop()
+	if err != nil {
+		return err
+	}
+	return s.AppendAudit(ctx, endOfTarget(n))
+}
+
+func (c *Chooser) mayRead(roles []RoleAssignment, id NetworkID) bool {
+	own := slices.DeleteFunc(slices.Clone(roles), func(r RoleAssignment) bool { return !slices.Contains(c.Names, r.Principal) })
+	return Holds(own, Govern, id.ResourceID())
+}
+
+// endOfTarget takes the network as it was before the change.
+func endOfTarget(n Network) AuditEntry {
+	policy := n.Desired.Backup
+	result := "accepted: backups go to the default store, because " + policy.ChosenBy.Names[0] + " has chosen " + Redact(policy.Target) + ", and may no longer read them"
+	return AuditEntry{Principal: "the server", Action: NetworkType + "/write", Target: n.ID.ResourceID(), Result: result, RequestID: NewGUID()}
 }

@@ -90,6 +90,8 @@ const (
 	AnnotationDeleted = Group + "/deleted"
 	// AnnotationRestore has the backup that replaces the network's data, JSON, or null.
 	AnnotationRestore = Group + "/restore"
+	// AnnotationBackupChooser says who has set spec.backup.uri through the management API, JSON.
+	AnnotationBackupChooser = Group + "/backup-chooser"
 	// AnnotationRecord has the first record of an Operation, or the result of a Backup, JSON.
 	AnnotationRecord = Group + "/record"
 )

@@ -127,6 +127,8 @@ func Run(ctx context.Context, o Options, started func(*armclient.Info) error) er
 		defer cancel()
 		// Goroutine: reads the lease until the context ends. The caller waits.
 		following.Go(func() { lease.follow(ctx) })
+		// Goroutine: ends with the context too.
+		following.Go(func() { networks.followRoles(ctx, o.Logger) })
 		return l.tidy(ctx)
 	}
 	s, err := server.New(server.Options{

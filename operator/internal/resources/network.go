@@ -111,7 +111,7 @@ func desiredOf(o *v1alpha1.Network) (model.Desired, error) {
 		d.RunningState = model.RunningPaused
 	}
 	if b := spec.Backup; b != nil {
-		d.Backup = model.BackupPolicy{Target: targetAddress(o.Namespace, &b.BackupTarget), Keep: int(b.Keep), Continuous: b.Continuous}
+		d.Backup = model.BackupPolicy{Target: targetAddress(o.Namespace, &b.BackupTarget), ChosenBy: chooserOf(o), Keep: int(b.Keep), Continuous: b.Continuous}
 		if b.Every != "" {
 			every, err := time.ParseDuration(b.Every)
 			if err != nil {
@@ -184,7 +184,7 @@ func setDesired(o *v1alpha1.Network, d model.Desired) error {
 		}
 		annotate(&o.ObjectMeta, v1alpha1.AnnotationDeleted, deleted)
 	}
-	return nil
+	return setChooser(o, d.Backup.ChosenBy)
 }
 
 func set(old, wanted any, change func()) {
