@@ -19,4 +19,14 @@ func TestShareGoesOnlyToItsOwnService(t *testing.T) {
 	for _, flags := range []string{"", " --previous-identity A/cert.pem", " --policy A.json"} {
 		l.run(command.ExitUnverified, "recovery share submit --as m0 --share of-x"+flags, "your share of another service")
 	}
+
+	// B never opens, so the ledger keeps the shares of A.
+	l.lose("B", "C")
+	l.open("--previous-identity A/cert.pem", hasSigned)
+
+	// On another machine, the member knows only A. The share is of C, whose key has signed the way from there.
+	l.lose("C", "D")
+	l.run(0, "recovery open --as m0 --as m1 --previous-identity C/cert.pem", "waits for recovery shares")
+	l.env["XDG_STATE_HOME"] = "elsewhere"
+	l.run(0, "recovery share get --as m0 --out of-c --previous-identity A/cert.pem", "")
 }
