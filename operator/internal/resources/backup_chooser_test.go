@@ -6,6 +6,8 @@ import (
 	"testing"
 	"time"
 
+	_ "modernc.org/sqlite" // the driver of the accounts' store
+
 	"synod/internal/lab/testkit"
 	"synod/internal/managed/model"
 	"synod/internal/managed/model/storetest"
