@@ -97,7 +97,7 @@ func (im *importer) commit(ctx context.Context, in *input, entries []sourceEntry
 			}
 			requests, starts = requests[1:], starts[1:]
 		}
-		taken, err := im.Client().Pipeline(ctx, requests)
+		taken, err := im.Client().Pipeline(ctx, withOneCommit(requests))
 		failed = err != nil
 		if refused == nil && failed && refusal(err).Code == wire.CodeSequence {
 			refused = starts[taken]
@@ -110,6 +110,18 @@ func (im *importer) commit(ctx context.Context, in *input, entries []sourceEntry
 			stalls = 0
 		}
 	}
+}
+
+// withOneCommit lets only the last request wait for its commit, which is then that of all. A node executes
+// the requests of a connection in turn, so each wait would cost a signature and a sync of the disk.
+func withOneCommit(requests []client.Request) []client.Request {
+	for i := range requests {
+		requests[i].Wait = client.WaitOrdered
+		if i == len(requests)-1 {
+			requests[i].Wait = client.WaitCommitted
+		}
+	}
+	return requests
 }
 
 // requests returns the requests that write entries, and the first entry of each.

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/binary"
 	"errors"
+	"fmt"
 	"io"
 	"os"
 	"path/filepath"
@@ -125,5 +126,19 @@ func TestBadLinesAreSetAsideOnceAlsoAfterAKill(t *testing.T) {
 		if got := run(text + "3\n"); !bytes.Equal(got, want) {
 			t.Errorf("after %d bytes: got %s", size, got)
 		}
+	}
+}
+
+func TestImportWaitsForOneCommitOfManyLines(t *testing.T) {
+	m := newMockLedger(t)
+	ann := m.user("ann").in("c")
+	var text strings.Builder
+	for i := range 500 {
+		fmt.Fprintln(&text, "line", i)
+	}
+	testkit.NoError(t, ann.importText(ImportOptions{}, text.String()))
+	_, entries := ann.stored()
+	if entries != 500 || m.waits != 1 {
+		t.Errorf("got %d entries and %d waits for a commit, want 500 and 1", entries, m.waits)
 	}
 }

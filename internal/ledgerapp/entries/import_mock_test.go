@@ -42,6 +42,7 @@ type mockLedger struct {
 	horizon    int                    // the number of entries that retention has removed
 	beforeKill int                    // the number of entries after which kill is called
 	kill       func()
+	waits      int // the writes that have waited for their commit
 	listed     int // the entries of all pages so far
 }
 
@@ -148,6 +149,9 @@ func (m *mockLedger) write(w http.ResponseWriter, r *http.Request, user string) 
 		m.writers[query.Get("source")] = user
 	}
 	m.entries = append(m.entries, e)
+	if r.Header.Get("x-synod-wait") != string(client.WaitOrdered) {
+		m.waits++
+	}
 	if m.seqNos != nil {
 		m.seqNos[query.Get("source")] = seqNoAfter(len(m.entries))
 	}
