@@ -112,7 +112,7 @@ export async function ownNodes() {
   await bringKey(erin, own, 'member0')
   await votes(erin)
   await erin.sees('Accepted and carried out')
-  await erin.go('Recovery')
+  await erin.entry('Recovery').click() // without backups, it is no tab
   await erin.shown('own-recovery')
   copyFileSync(own.path('member0_cert.pem'), own.path('host_cert.pem'))
   await erin.button('Set up your keeper').click()
