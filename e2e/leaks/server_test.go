@@ -105,7 +105,9 @@ func (s *service) tryServer(nodeRoutes []route) {
 	s.server.script = script
 	s.findMarkedObjects(leaver)
 
-	s.wantEntitled(leaver, s.server.url, routes, "member")
+	// The management API takes a token, and no session.
+	ofPortal := slices.DeleteFunc(slices.Clone(routes), func(r route) bool { return !strings.HasPrefix(r.path, "/portal/") })
+	s.wantEntitled(leaver, s.server.url, ofPortal, "member")
 	s.wantEntitled(script, s.server.url, routes, "member")
 	// These callers may change the network, which would end the test.
 	reads := slices.DeleteFunc(slices.Clone(routes), func(r route) bool { return !r.isRead() })
