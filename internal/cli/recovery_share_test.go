@@ -30,3 +30,16 @@ func TestShareGoesOnlyToItsOwnService(t *testing.T) {
 	l.env["XDG_STATE_HOME"] = "elsewhere"
 	l.run(0, "recovery share get --as m0 --out of-c --previous-identity A/cert.pem", "")
 }
+
+// A device that knows only A believes B's share because the node of B has signed its founding statement.
+func TestShareOfAMissedRecoveryIsSent(t *testing.T) {
+	l := newLineage(t)
+	l.lose("A", "B")
+	l.open("--previous-identity A/cert.pem", hasSigned)
+	l.run(command.ExitRefused, "recovery share submit --as m0 --previous-identity A/cert.pem", "")
+	l.lose("B", "C")
+	l.run(0, "recovery open --as m0 --as m1 --previous-identity B/cert.pem", "waits for recovery shares")
+
+	l.env["XDG_STATE_HOME"] = "other-device"
+	l.run(0, "recovery share submit --as m0 --previous-identity A/cert.pem", "")
+}

@@ -28,8 +28,8 @@ func (o *Offer) CheckShare(share secrets.Share, lineage []string) error {
 
 // ownKeys adds the later keys to those that a member knows, because it may have missed recoveries.
 //
-// A node can invent the recoveries in its offer, and name the key of another service there. So a later key counts
-// only if that key itself has signed that it follows a known one. Nothing in an offer can prove an earlier key.
+// A node can invent the recoveries in its offer, and name the key of another service there, even as its own. So a later
+// key counts only if that key itself has signed that it follows a known one. Nothing in an offer can prove an earlier key.
 func (o *Offer) ownKeys(lineage []string) []string {
 	keys := slices.Clone(lineage)
 	for _, r := range slices.Backward(o.recoveries) {
@@ -37,5 +37,5 @@ func (o *Offer) ownKeys(lineage []string) []string {
 			keys = append(keys, r.ServiceKey)
 		}
 	}
-	return append(keys, o.Key) // a service that has opened has issued shares of its own
+	return keys
 }

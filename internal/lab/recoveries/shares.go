@@ -37,6 +37,7 @@ func ShareStories() []ShareStory {
 			missed(s)
 			s.signer = keyX
 		}),
+		story("a share of a service whose key the node only claims", hardware, false, func(s *Scene) { s.shareOf, s.signer = keyB, keyX }),
 		story("a share of an invented ancestor", virtual, false, func(s *Scene) {
 			s.before = newFounder(virtual, keyX, keyA, 2)
 			s.shareOf = keyX
