@@ -3,10 +3,12 @@ package entries
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"strconv"
 
 	"synod"
+	"synod/internal/base/hint"
 	"synod/internal/base/sha256hex"
 	"synod/internal/ledgerapp/entries/logfile"
 	"synod/internal/ledgerapp/wire"
@@ -140,6 +142,7 @@ func (g *rotatedLog) nextFile() knownFile {
 type namedFile struct {
 	*importFile
 	starts  map[wire.Source]sourceEntry // the states of those whose entries it begins with, and the last of them
+	byText  []knownFile                 // those that its first entries name
 	earlier knownFile                   // the one of an import without OverlapKeep, if it has one
 }
 
@@ -193,7 +196,6 @@ func (f *namedFile) longestStart(sources []knownFile, taken map[string]bool) (be
 // describe compares a file with the log's sources, and with those that its first entries name.
 func (g *rotatedLog) describe(ctx context.Context, file *importFile, taken map[string]bool) (*namedFile, error) {
 	f := &namedFile{importFile: file}
-	var byText []knownFile
 	for _, name := range f.sourceNames() {
 		if g.count > 0 && g.origin == originNew {
 			break
@@ -205,12 +207,12 @@ func (g *rotatedLog) describe(ctx context.Context, file *importFile, taken map[s
 		if source.state.Sequence == 0 && name != f.Source {
 			break
 		}
-		byText = append(byText, source)
+		f.byText = append(f.byText, source)
 	}
-	if err := f.compare(ctx, slices.Concat(byText, g.newest)); err != nil {
+	if err := f.compare(ctx, slices.Concat(f.byText, g.newest)); err != nil {
 		return nil, err
 	}
-	earlier := f.longestStart(byText, taken)
+	earlier := f.longestStart(f.byText, taken)
 	if earlier.name == "" {
 		return f, nil
 	}
@@ -288,8 +290,12 @@ func (l *Ledger) placeFiles(ctx context.Context, all []*importFile, o *ImportOpt
 		}
 		var suspect knownFile
 		if source.name == "" {
+			err = g.checkUnendedLine(ctx, f, files)
 			source = g.nextFile()
 			suspect, unmatched = unmatched, knownFile{} // the later files are newer than this one
+		}
+		if err != nil {
+			return nil, fmt.Errorf("%s: %w", f.name, err)
 		}
 		taken[source.name] = true
 		im := &importer{Ledger: l, source: source.name, committed: source.state}
@@ -299,6 +305,33 @@ func (l *Ledger) placeFiles(ctx context.Context, all []*importFile, o *ImportOpt
 		}
 	}
 	return places, nil
+}
+
+// checkUnendedLine refuses a file that seems new only because this run leaves out a last line which an earlier run has stored.
+func (g *rotatedLog) checkUnendedLine(ctx context.Context, f *namedFile, files []*namedFile) error {
+	waits := f.unfinished != nil && errors.Is(f.unfinished, logfile.ErrNoLineEnd)
+	mayBeSetAside := f.rotated && f.rejected > 0
+	if !waits && !mayBeSetAside {
+		return nil
+	}
+	finished := *f.ImportOptions
+	finished.Finished = true
+	whole := &importFile{input: input{ImportOptions: &finished, name: f.name}, text: f.text}
+	for _, source := range slices.Concat(f.byText, g.newest) {
+		isContinued := slices.ContainsFunc(files, func(other *namedFile) bool { return other.continues(source) })
+		if isContinued || source.state.Sequence != f.end.Sequence+1 {
+			continue
+		}
+		last, err := whole.readAs(ctx, 0, source.state)
+		if err != nil {
+			return err
+		}
+		if last.after == source.state {
+			return hint.Add(fmt.Errorf("an earlier run has taken line %d for whole, although it has no line end", last.line),
+				"add the line end to the file. If nobody writes any of the named files, you can pass --finished instead")
+		}
+	}
+	return nil
 }
 
 // warnOfEqualLines looks for the new lines in the ledger: a new file may be a copy, and an import without OverlapKeep may

@@ -348,6 +348,29 @@ func TestLastLineOfARotatedFileIsStoredWholeOrRefused(t *testing.T) {
 	}
 }
 
+func TestFileIsNotStoredAgainBecauseItsStoredLastLineHasNoEnd(t *testing.T) {
+	ann := newMockLedger(t).user("ann")
+	file := func(text string) ImportFile { return fileWith("log", []byte(text), time.Time{}) }
+	rejects := testkit.Must(OpenRejects(filepath.Join(t.TempDir(), "rejects")))
+	defer rejects.Close()
+	for first, o := range map[string]ImportOptions{"plain": {}, "finished": {Overlap: OverlapKeep, Finished: true}} {
+		for then, files := range map[string][]ImportFile{"live": {file("a\nb\nc")}, "rotated": {file("a\nb\nc"), file("d\n")}} {
+			u := ann.in(first + "-" + then)
+			testkit.NoError(t, u.run(o, 0, file("a\nb\nc")))
+			err := u.run(ImportOptions{Overlap: OverlapKeep, Rejects: rejects}, 0, files...)
+			got, _ := u.stored()
+			if strings.Join(got, " ") != "a b c" || !strings.Contains(fmt.Sprint(err), "has taken line 3 for whole") {
+				t.Errorf("%s: got %q and %v, want a refusal", u.collection, got, err)
+			}
+			testkit.NoError(t, u.run(ImportOptions{Overlap: OverlapKeep}, 0, file("a\nb\nc\n"), file("d\n")))
+			got, _ = u.stored()
+			if strings.Join(got, " ") != "a b c d" {
+				t.Errorf("%s: got %q after the line has got its end", u.collection, got)
+			}
+		}
+	}
+}
+
 func TestLogGoesOnWhileTheLastLineOfARotatedFileIsSetAside(t *testing.T) {
 	ann := newMockLedger(t).user("ann")
 	for _, c := range []struct {
