@@ -124,6 +124,24 @@ func TestUnrelatedHandlerLeavesASumOpen(t *testing.T) {
 	}
 }
 
+func TestSharedSchemaLeavesASumOpenHoweverItIsWritten(t *testing.T) {
+	tier.Check(t)
+	const rest = `key: ["id"], sums: { all: { by: [], of: (r) => r.id } }`
+	for name, arguments := range map[string]string{
+		"shorthand":           `"t", {` + "\nschema,\n" + rest + "\n}",
+		"shorthand in a line": `"t", { schema, ` + rest + " }",
+		"a method":            `"t", {` + "\nschema(row) { return schema(row) },\n" + rest + "\n}",
+		"a constant as name":  `NAME, {` + "\nschema: object(),\n" + rest + "\n}",
+	} {
+		t.Run(name, func(t *testing.T) {
+			own := `import { table } from "synod:db"; import { object } from "lib"
+				export const NAME = "t", schema = object(), t = table(` + arguments + `)`
+			c := sharing{importer: `import { object } from "lib"; export const g = () => [object(), RATE]`, more: files{"src/own.ts": own}}
+			c.sumAfter(t).eval(total).ExpectBody("1")
+		})
+	}
+}
+
 func TestFunctionThatReadsATableIsRefused(t *testing.T) {
 	s := start(t, console(t, `const rates = table("rates", { key: ["id"], sums: { all: { by: [], of: "id" } } }), plain = table("plain", { textKey: (r) => r.id })
 		const reads = [() => rates.get(1), () => plain.list(), () => rates.size, () => rates.sums.all.get([]), () => 0]

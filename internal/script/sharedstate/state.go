@@ -18,9 +18,9 @@ var (
 	call           = regexp.MustCompile(`^(\.table)?\(`)
 
 	endOfOption    = regexp.MustCompile(`^(,| \}|\n)`)
-	optionsOnLines = regexp.MustCompile(`^const \S+ = (\S+\.)?table\("[^"]*", \{\n`)
-	rowCheckLines  = regexp.MustCompile(`\n  (schema|upgrade): .*(\n   .*|\n  [\])}].*)*`)
-	schemaInLine   = regexp.MustCompile(`^(const \S+ = (?:\S+\.)?table\("[^"]*", \{[^{}\n]*) (schema: [\w$]+)`)
+	optionsOnLines = regexp.MustCompile(`^const \S+ = (\S+\.)?table\(("[^"]*"|[\w$.]+), \{\n`)
+	rowCheckLines  = regexp.MustCompile(`\n  (schema|upgrade)\b.*(\n   .*|\n  [\])}].*)*`)
+	schemaInLine   = regexp.MustCompile(`^(const \S+ = (?:\S+\.)?table\((?:"[^"]*"|[\w$.]+), \{[^{}\n]*) (schema: [\w$]+)`)
 
 	readOfGlobals = regexp.MustCompile(`\bglobalThis\.ccf\b|\.prototype\.[\w$]+\.(call|apply)\(`)
 	useOfGlobals  = regexp.MustCompile(`\bglobalThis\b|\beval\(|\.prototype\b|__proto__|\b` + builtIns + `\.[\w$]+ ?[?|]*=[^=]|\.(assign|definePropert\w+|set)\(` + builtIns + `,`)
@@ -44,11 +44,13 @@ func withoutRowChecks(text string) (rest, checks string) {
 	if optionsOnLines.MatchString(text) {
 		return rowCheckLines.ReplaceAllString(text, ""), strings.Join(rowCheckLines.FindAllString(text, -1), "")
 	}
-	found := schemaInLine.FindStringSubmatch(text)
+	// Only right after the brace is the short form surely an option, and no argument in a function.
+	long := strings.Replace(text, ", { schema, ", ", { schema: schema, ", 1)
+	found := schemaInLine.FindStringSubmatch(long)
 	if found == nil {
 		return text, ""
 	}
-	return found[1] + text[len(found[0]):], found[2]
+	return found[1] + long[len(found[0]):], found[2]
 }
 
 type statements = map[*statement]bool
