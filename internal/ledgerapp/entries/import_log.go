@@ -8,7 +8,6 @@ import (
 	"strconv"
 
 	"synod"
-	"synod/internal/base/hint"
 	"synod/internal/base/sha256hex"
 	"synod/internal/ledgerapp/entries/logfile"
 	"synod/internal/ledgerapp/wire"
@@ -290,7 +289,7 @@ func (l *Ledger) placeFiles(ctx context.Context, all []*importFile, o *ImportOpt
 		}
 		var suspect knownFile
 		if source.name == "" {
-			err = g.checkUnendedLine(ctx, f, files)
+			err = g.checkIsNew(ctx, f, files)
 			source = g.nextFile()
 			suspect, unmatched = unmatched, knownFile{} // the later files are newer than this one
 		}
@@ -305,33 +304,6 @@ func (l *Ledger) placeFiles(ctx context.Context, all []*importFile, o *ImportOpt
 		}
 	}
 	return places, nil
-}
-
-// checkUnendedLine refuses a file that seems new only because this run leaves out a last line which an earlier run has stored.
-func (g *rotatedLog) checkUnendedLine(ctx context.Context, f *namedFile, files []*namedFile) error {
-	waits := f.unfinished != nil && errors.Is(f.unfinished, logfile.ErrNoLineEnd)
-	mayBeSetAside := f.rotated && f.rejected > 0
-	if !waits && !mayBeSetAside {
-		return nil
-	}
-	finished := *f.ImportOptions
-	finished.Finished = true
-	whole := &importFile{input: input{ImportOptions: &finished, name: f.name}, text: f.text}
-	for _, source := range slices.Concat(f.byText, g.newest) {
-		isContinued := slices.ContainsFunc(files, func(other *namedFile) bool { return other.continues(source) })
-		if isContinued || source.state.Sequence != f.end.Sequence+1 {
-			continue
-		}
-		last, err := whole.readAs(ctx, 0, source.state)
-		if err != nil {
-			return err
-		}
-		if last.after == source.state {
-			return hint.Add(fmt.Errorf("an earlier run has taken line %d for whole, although it has no line end", last.line),
-				"add the line end to the file. If nobody writes any of the named files, you can pass --finished instead")
-		}
-	}
-	return nil
 }
 
 // warnOfEqualLines looks for the new lines in the ledger: a new file may be a copy, and an import without OverlapKeep may

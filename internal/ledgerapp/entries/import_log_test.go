@@ -396,3 +396,19 @@ func TestLogGoesOnWhileTheLastLineOfARotatedFileIsSetAside(t *testing.T) {
 		}
 	}
 }
+
+func TestFileIsNotStoredAgainBecauseItsStoredLastLineHasGrown(t *testing.T) {
+	ann := newMockLedger(t).user("ann")
+	file := func(text string) ImportFile { return fileWith("log", []byte(text), time.Time{}) }
+	for first, o := range map[string]ImportOptions{"plain": {}, "finished": {Overlap: OverlapKeep, Finished: true}} {
+		for then, files := range map[string][]ImportFile{"live": {file("a\nb\ncd\n")}, "rotated": {file("a\nb\ncd\n"), file("e\n")}} {
+			u := ann.in(first + "-" + then)
+			testkit.NoError(t, u.run(o, 0, file("a\nb\nc")))
+			err := u.run(ImportOptions{Overlap: OverlapKeep}, 0, files...)
+			got, _ := u.stored()
+			if err == nil || !strings.Contains(err.Error(), "only the start of line 3") || len(got) != 3 {
+				t.Errorf("%s, then %s: got %q and %v, want a refusal", first, then, got, err)
+			}
+		}
+	}
+}
