@@ -203,6 +203,9 @@ func TestKeyBrokerServesSignedEvidenceOnly(t *testing.T) {
 		"host_data is zero":   {"host_data": strings.Repeat("0", 64)},
 		"TDX needs a minimum": {"minimum_firmware": object{}},
 		"SNP needs a minimum": {"platform": "SNP", "minimum_firmware": object{}},
+		"TDX needs":           {"minimum_firmware": object{"evaluation": []string{"1"}}},
+		"00a00f11 has digits": {"platform": "SNP", "minimum_firmware": object{"00a00f11": "0000ffffffff0000"}},
+		"00b00f21 has digits": {"platform": "SNP", "minimum_firmware": object{"00b00f21": "db18000000000004"}},
 	} {
 		args := maps.Clone(onTDX.approval)
 		maps.Copy(args, change)

@@ -28,12 +28,22 @@
     minimum_firmware: kind.object,
   }
 
+  // A CPU uses only some bytes of a TCB version. With digits in the others, voters would read a minimum that nothing enforces.
+  function checkAllDigitsCount(cpuid, version, policy) {
+    const given = version.match(/../g).filter(byte => byte !== '00')
+    const enforced = Object.values(policy).filter(part => typeof part === 'number' && part > 0)
+    if (given.length !== enforced.length) {
+      throw new Error(`minimum_firmware.${cpuid} has digits in bytes that this CPU does not use: copy a TCB version of a machine with this CPUID`)
+    }
+  }
+
   // policyOf returns what ccf.attestation.verify takes. It throws unless the arguments name a minimum for the firmware.
   function policyOf({ platform, measurement, host_data, minimum_firmware }) {
     const minimums = Object.entries(minimum_firmware)
     if (platform === 'TDX') {
       const { evaluation } = minimum_firmware
-      if (minimums.length !== 1 || !/^[1-9]\d{0,8}$/.test(evaluation)) throw new Error('TDX needs a minimum_firmware such as {"evaluation": "18"}')
+      const isNumber = typeof evaluation !== 'object' && /^[1-9]\d{0,8}$/.test(evaluation) // voters would read a list as "?"
+      if (minimums.length !== 1 || !isNumber) throw new Error('TDX needs a minimum_firmware such as {"evaluation": "18"}')
       return { tdx: { measurements: [measurement], hostData: [host_data], minimumTcbEvaluationDataNumber: Number(evaluation) } }
     }
     if (minimums.length === 0) throw new Error('SNP needs a minimum_firmware such as {"00a00f11": "db18000000000004"}')
@@ -43,6 +53,7 @@
       kind.hex(16, true)(version, `minimum_firmware.${cpuid}`)
       if (/^0*$/.test(version)) throw new Error(`minimum_firmware.${cpuid} is zero, which accepts all firmware`)
       tcbVersions[cpuid] = ccf.tcbHexToPolicy(cpuid, version)
+      checkAllDigitsCount(cpuid, version, tcbVersions[cpuid])
     }
     return { snp: { measurements: [measurement], hostData: { [host_data]: '' }, tcbVersions } }
   }
