@@ -25,11 +25,13 @@ func NoteSigned(tx tables.Writer) error {
 	if err != nil || !byMembers.Lead(from, to) {
 		return err
 	}
-	byKeepers, err := signedIn(tx, tables.KeeperSuffix)
+	persons, _, err := countSigners(tx, "")
 	if err != nil {
 		return err
 	}
-	return tables.PutJSON(tx, tables.SignedRecoveries, start, tables.SignedRecovery{Previous: *info.PreviousServiceIdentityVersion, ByKeepers: byKeepers.Lead(from, to)})
+	// Keepers follow the majority of their trust files. After a restore, the node may have more members, and count later.
+	byKeepers := persons[step{from, to}] == 0
+	return tables.PutJSON(tx, tables.SignedRecoveries, start, tables.SignedRecovery{Previous: *info.PreviousServiceIdentityVersion, ByKeepers: byKeepers})
 }
 
 func keyOf(certPEM string) string {

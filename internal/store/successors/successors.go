@@ -25,6 +25,18 @@ func ByMembers(tx tables.Reader) (Signed, error) { return signedIn(tx, "", table
 
 // signedIn reads each member's rows whose keys have these suffixes.
 func signedIn(tx tables.Reader, suffixes ...string) (Signed, error) {
+	counts, voters, err := countSigners(tx, suffixes...)
+	var signed Signed
+	for s, count := range counts {
+		if count > voters/2 {
+			signed = append(signed, s)
+		}
+	}
+	return signed, err
+}
+
+// countSigners returns how many voting members have signed each recovery, and how many there are.
+func countSigners(tx tables.Reader, suffixes ...string) (map[step]int, int, error) {
 	var voters []string
 	err := tables.EachJSON(tx, tables.Members, func(id string, info tables.MemberInfo) bool {
 		if tables.IsVoter(info.Status, info.MemberData) {
@@ -33,9 +45,8 @@ func signedIn(tx tables.Reader, suffixes ...string) (Signed, error) {
 		return true
 	})
 	if err != nil {
-		return nil, err
+		return nil, 0, err
 	}
-	var signed Signed
 	counts := map[step]int{}
 	for _, id := range voters {
 		own := map[step]bool{}
@@ -48,12 +59,9 @@ func signedIn(tx tables.Reader, suffixes ...string) (Signed, error) {
 		delete(own, step{})
 		for s := range own {
 			counts[s]++
-			if counts[s] == len(voters)/2+1 {
-				signed = append(signed, s)
-			}
 		}
 	}
-	return signed, nil
+	return counts, len(voters), nil
 }
 
 // stepIn returns the zero value for all other statements.

@@ -37,5 +37,5 @@ func SuccessionsKey(member string, byKeeper bool) []byte {
 // SignedRecovery is a row of SignedRecoveries.
 type SignedRecovery struct {
 	Previous  uint64 `json:"previous"`   // first seqno of the service that was recovered
-	ByKeepers bool   `json:"by_keepers"` // the first majority was one of keepers alone, which accept no loss of what they have seen
+	ByKeepers bool   `json:"by_keepers"` // a majority of keepers has signed before any person. Keepers accept no loss of what they have seen
 }
