@@ -97,7 +97,7 @@ func TestRevocationAndWithdrawalSurviveARestore(t *testing.T) {
 	s.backUp("A", "backup")
 	s.does("m0", "proposal create --vote --as m0 --as m1 --action remove_workload --arg name=b")
 	s.asBank("A", "DELETE", grantTo("c"))
-	s.until("^ready", "k0") // the other keepers are cut off, so only m0 knows
+	s.until("^ready", "k0")               // the other keepers are cut off, so only m0 knows
 	s.asBank("A", "DELETE", grantTo("a")) // no member or keeper sees this
 	s.stop()
 	s.recoverOn("backup", "B", s.withCode('a'))
@@ -109,9 +109,18 @@ func TestRevocationAndWithdrawalSurviveARestore(t *testing.T) {
 			t.Errorf("the review does not name the permit %s", permit)
 		}
 	}
-	s.wantInForce("ac", "")
+	s.wantInForce("", "")
 	s.decide("m1", s.suspendingProposal(said))
-	s.wantInForce("ac", "")
-	s.asBank("B", "PUT", grantTo("a"))
-	s.wantInForce("ac", "a")
+	s.wantInForce("", "")
+}
+
+// Only m1, whose ballot decides, sees the revocation.
+func TestRevocationSurvivesARestoreWhoseApproversHaveNotSeenIt(t *testing.T) {
+	s := newBroker(t)
+	s.backUp("A", "backup")
+	s.decide("m1", s.propose("m0", "remove_workload --arg name=b"))
+	s.stop()
+	s.recoverOn("backup", "B", s.withCode('a'))
+	s.approveUntilOpen("m0", "m2")
+	s.wantInForce("", "")
 }

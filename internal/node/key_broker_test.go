@@ -216,6 +216,8 @@ func TestKeyBrokerServesSignedEvidenceOnly(t *testing.T) {
 	}
 }
 
+const lapsed = "is from before a recovery that the keepers have not made alone"
+
 // The recovered ledger has the approval and the grant, as one has that ends before their revocation.
 func TestKeyBrokerReleasesNothingAfterAnUnsignedRecoveryUntilAllConsentAgain(t *testing.T) {
 	tier.Check(t)
@@ -232,9 +234,9 @@ func TestKeyBrokerReleasesNothingAfterAnUnsignedRecoveryUntilAllConsentAgain(t *
 	for i := range next.members {
 		_, _ = next.member(i).Vote(t.Context(), open.ID, client.BallotFor) // a host could have kept these ballots
 	}
-	w.want(next, "no majority of the members has signed")
+	w.want(next, "the approval of training "+lapsed)
 	next.pass(w.setWorkload())
-	w.want(next, "no majority of the keepers has signed")
+	w.want(next, "the grant of bank/key/loans "+lapsed)
 	next.wantBroker(200, "PUT", w.grantPath(), "")
 	w.want(next, brokersSecret)
 	listed := next.wantBroker(200, "GET", "/releases", "").body
@@ -253,12 +255,9 @@ func TestKeyBrokerRefusesAWorkloadWhoseRevocationARestoreHasLost(t *testing.T) {
 
 	next := s.recover(false)
 	next.reopen()
-	next.signRecovery(s.ServiceCertificate(), 0)
-	w.want(next, "no majority of the members has signed")
-	next.signRecovery(s.ServiceCertificate(), 1)
-	w.want(next, "no majority of the keepers has signed")
-	next.wantBroker(200, "PUT", w.grantPath(), "")
-	w.want(next, brokersSecret)
+	next.signRecovery(s.ServiceCertificate(), 0, 1)
+	w.want(next, "the approval of training "+lapsed)
+	next.wantBroker(404, "PUT", w.grantPath(), "")
 
 	body := fmt.Sprintf(`{"suspend":true,"actions":[{"name":"end_permit","args":{"id":"workload/training/%s"}}]}`, string(approval.ID))
 	again := testkit.Must(next.member(2).Propose(t.Context(), []byte(body)))
@@ -269,5 +268,6 @@ func TestKeyBrokerRefusesAWorkloadWhoseRevocationARestoreHasLost(t *testing.T) {
 	}
 	w.want(next, "had ended before the recovery")
 	next.pass(w.setWorkload())
+	next.wantBroker(200, "PUT", w.grantPath(), "")
 	w.want(next, brokersSecret)
 }

@@ -49,17 +49,17 @@ function isSuspended(permit: string): boolean {
 const seqnoOf = (start: string): number => Number(start.split('.')[1])
 
 /**
- * Members have voted on each revocation, so a majority that signs a recovery knows of it. But only keepers see all that
- * owners do. A person who approves a restore may never have seen a withdrawal, so grants need a recovery by keepers.
+ * Only keepers watch all the time, and accept no loss. The persons who approve a restore may never have seen an owner's
+ * withdrawal, or the ballot that has decided a revocation.
  */
-function outlastsRecoveries({ permit, start }: Permitted): boolean {
+function outlastsRecoveries({ start }: Permitted): boolean {
   let at = seqnoOf(presentStart())
   while (at > seqnoOf(start)) {
     const signed = read<{ previous: number; by_keepers: boolean }>(
       'public:synod.internal.signed_recoveries',
       String(at),
     )
-    if (!signed || (permit.startsWith('grant/') && !signed.by_keepers)) return false
+    if (!signed?.by_keepers) return false
     at = signed.previous
   }
   return at === seqnoOf(start)
@@ -72,8 +72,7 @@ export function whyNotInForce(given: Permitted): string | undefined {
     return `had ended before the recovery (permit ${permit})`
   }
   if (outlastsRecoveries(given)) return undefined
-  const signers = permit.startsWith('grant/') ? 'keepers' : 'members'
-  return `is from before a recovery that no majority of the ${signers} has signed, and was not given again since the recovery`
+  return 'is from before a recovery that the keepers have not made alone, and was not given again since the recovery'
 }
 
 export const isInForce = (given: Permitted): boolean => whyNotInForce(given) === undefined
