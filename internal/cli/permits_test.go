@@ -109,6 +109,9 @@ func TestRevocationAndWithdrawalSurviveARestore(t *testing.T) {
 			t.Errorf("the review does not name the permit %s", permit)
 		}
 	}
+	if !strings.Contains(said, "removes these permits again") {
+		t.Error("the approval does not say that its proposal is about permits")
+	}
 	s.wantInForce("", "")
 	s.decide("m1", s.suspendingProposal(said))
 	s.wantInForce("", "")

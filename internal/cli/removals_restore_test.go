@@ -126,7 +126,7 @@ func (s apart) approveUntilOpen(members ...string) (said string) {
 
 func (s apart) suspendingProposal(said string) string {
 	s.t.Helper()
-	found := regexp.MustCompile(`proposal (\w+)\S* removes these users and roles again. They are refused`).FindAllStringSubmatch(said, -1)
+	found := regexp.MustCompile(`proposal (\w+)\S* removes these (?:users and roles|permits) again. They are refused`).FindAllStringSubmatch(said, -1)
 	if len(found) != 1 {
 		s.t.Fatalf("got %d proposals that suspend users, want one", len(found))
 	}

@@ -24,22 +24,40 @@ func (r *recoveryCheck) removeUsers(ctx context.Context, cl *client.Client, memb
 		return nil
 	}
 	members = slices.Concat(members[proposer:], members[:proposer])
+	removed := removedBy(again.Users)
 	vote, err := candidate.Repeat(ctx, cl, members, again.Users, true)
 	if err != nil {
-		return fmt.Errorf("propose to remove again the users who would return: %w", err)
+		return fmt.Errorf("propose to remove again the %s that would return: %w", removed, err)
 	}
 	if vote.IsDone {
-		r.say("the users and roles whose removal you have seen are removed again")
+		r.say("the %s whose removal you have seen are removed again", removed)
 		return nil
 	}
 	var answer founding.Answer
 	_, err = cl.Get(ctx, "/node/founding?rows="+holders.Group, &answer)
 	if err == nil && answer.Holders.HasProposed(string(again.Proposer)) {
-		r.say("proposal %s removes these users and roles again. They are refused until it passes, you withdraw it, or a majority votes against it", command.ShortID(vote.Proposal))
+		r.say("proposal %s removes these %s again. They are refused until it passes, you withdraw it, or a majority votes against it", command.ShortID(vote.Proposal), removed)
 		return nil
 	}
-	command.Warn(r.env, "proposal %s removes these users and roles again, but they may have access until it passes: ask the other members to vote now", command.ShortID(vote.Proposal))
+	command.Warn(r.env, "proposal %s removes these %s again, but they may have access until it passes: ask the other members to vote now", command.ShortID(vote.Proposal), removed)
 	return nil
+}
+
+// removedBy says in the plural what some actions remove.
+func removedBy(actions []majority.Action) string {
+	permits := 0
+	for _, a := range actions {
+		if a.Name == holders.EndPermit {
+			permits++
+		}
+	}
+	switch permits {
+	case 0:
+		return "users and roles"
+	case len(actions):
+		return "permits"
+	}
+	return "users, roles and permits"
 }
 
 // removeAgain is for the open service. The recovery is done, so a failure is only a warning.
