@@ -1,6 +1,6 @@
 // Registration and receipts, as in the SCITT reference API (draft-ietf-scitt-scrapi) and as pyscitt uses them.
 import { ccf } from '@microsoft/ccf-app/global'
-import { badRequest, HttpError, notFound } from 'kit/app'
+import { badRequest, type Call, HttpError, notFound } from 'kit/app'
 import { label, readSign1, writeSign1 } from '../formats/cose'
 import { lastCommitted, notYet, receiptOf, setFinalHeader, transaction, txidOf } from '../node'
 import { firstFrom, register, seqnoOf, statementIn } from '../register'
@@ -11,7 +11,7 @@ const IDS_PER_PAGE = 100
 const ANY = Number.POSITIVE_INFINITY
 
 /** pyscitt names a version in each request, and expects the redirects of draft 9. Later drafts have 202 and 204. */
-const wantsRedirects = (query: URLSearchParams): boolean => query.has('api-version')
+const wantsRedirects = (query: Call['queryParams']): boolean => query.has('api-version')
 
 /** Needs no login: the signature shows who speaks, and anybody may deliver the statement. */
 export const postEntry = scitt(call => {
