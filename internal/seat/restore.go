@@ -2,15 +2,18 @@ package seat
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"log/slog"
 	"os"
 	"path/filepath"
+	"slices"
 
 	"synod/client"
 	"synod/internal/member/records"
 	"synod/internal/member/seats"
 	"synod/internal/store/takeover"
+	"synod/internal/trust/succession"
 )
 
 // People restore a backup by putting it into restoreDir. While it is there, the host offers it in place of its own
@@ -64,6 +67,10 @@ func (h *host) checkBackup(ctx context.Context, list string) string {
 	_, err := os.Lstat(h.backup().dir)
 	if err != nil {
 		h.refusedBackup = nil
+		return ""
+	}
+	_, err = os.Lstat(h.backup().path(takeover.IncompleteFile))
+	if err == nil { // synod backup verify --to writes in place, and verifies last
 		return ""
 	}
 	if h.refusedBackup != nil && *h.refusedBackup == list {
@@ -122,8 +129,33 @@ func (h *host) endRestore() error {
 	return nil
 }
 
+// checkLossApproved is for a key whose history lacks the floor of the trust file. Members' signatures do not say how much
+// they agree to lose. So only those count that they have made themselves, and not long before the host wrote that file.
+// Otherwise one party could keep a signed restore from the other hosts, and drop all later commits with it.
+func (h *host) checkLossApproved(messages [][]byte, key string) error {
+	file, err := os.Stat(filepath.Join(h.Dir, trustFile))
+	if err != nil {
+		return err
+	}
+	oldest := file.ModTime().Add(-renewEvery)
+	approvals := slices.DeleteFunc(slices.Clone(messages), func(message []byte) bool {
+		s, err := succession.Parse(message)
+		return err != nil || s.Identity.Fingerprint() == key && (s.Delegation != nil || s.CreatedAt.Before(oldest))
+	})
+	chain, err := h.trust.Consortium.Follow(approvals)
+	if err != nil {
+		return err
+	}
+	_, err = chain.Key(key)
+	if errors.As(err, new(*succession.FloorError)) {
+		return nil
+	}
+	return errors.New("the node lacks committed transactions, and too few members have lately approved that themselves: if they want the loss, give this host a new trust file")
+}
+
 // trustRestored replaces the host's copy of the trust file, which requires a transaction that members have dropped.
-// The host has renewed that copy by itself, so it must not bind the members.
+// The host has renewed that copy by itself, so it must not bind the members. Only the key and the floor change: one party
+// may run the restored node, so its list of members counts only once renewTrust has found it signed.
 func (h *host) trustRestored(ctx context.Context, service *peer) error {
 	ctx, cancel := untilSilent(ctx, stepTimeout)
 	defer cancel()
@@ -131,6 +163,9 @@ func (h *host) trustRestored(ctx context.Context, service *peer) error {
 	if err != nil {
 		return fmt.Errorf("write a trust file for the restored service: %w", err)
 	}
+	kept := *h.trust.Consortium
+	kept.ServiceCertificate, kept.Floor = policy.Consortium.ServiceCertificate, policy.Consortium.Floor
+	policy.Consortium = &kept
 	return h.saveTrust(policy)
 }
 

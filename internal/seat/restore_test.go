@@ -1,12 +1,22 @@
 package seat
 
 import (
+	"encoding/json"
+	"net/http"
 	"os"
 	"path/filepath"
+	"slices"
 	"testing"
+	"time"
 
+	"synod/client"
+	"synod/internal/crypto/cose"
+	"synod/internal/crypto/cose/cosetest"
+	"synod/internal/crypto/identity"
+	"synod/internal/govwire"
 	"synod/internal/lab/fakeledger"
 	"synod/internal/lab/testkit"
+	"synod/internal/store/tables"
 	"synod/internal/store/takeover"
 	"synod/internal/trust/evidence"
 	"synod/internal/trust/succession"
@@ -46,6 +56,22 @@ func TestFilesThatAreNoBackupOfTheServiceStopNoNode(t *testing.T) {
 		if h.restoreStep(t, service) || h.node == nil || !h.state.Voted {
 			t.Errorf("%s: the host has given its node up", name)
 		}
+	}
+}
+
+// synod backup verify --to writes in place, and verifies the files when it has them all.
+func TestBackupIsOfferedOnlyOnceItIsVerified(t *testing.T) {
+	service := fakeledger.NewIdentity(nil)
+	h := votingHost(t, service)
+	h.getsBackup(t, service, "1-4")
+	mark := h.backup().path(takeover.IncompleteFile)
+	testkit.NoError(t, os.WriteFile(mark, nil, 0o600))
+	if h.restoreStep(t, service) || !h.state.Voted {
+		t.Fatal("the host has given its node up for files that nobody has verified")
+	}
+	testkit.NoError(t, os.Remove(mark))
+	if !h.restoreStep(t, service) {
+		t.Error("the verified backup is not offered")
 	}
 }
 
@@ -93,12 +119,22 @@ func TestRestoredBackupIsNotOfferedAgain(t *testing.T) {
 	}
 }
 
+// signedAt is the time in the messages of fakeledger's members.
+const signedAt = 1
+
+// hasRenewed gives the host a trust file that it has written some time after members have signed.
+func (h *host) hasRenewed(t *testing.T, file *succession.Consortium, after time.Duration) {
+	testkit.NoError(t, h.saveTrust(&evidence.Policy{Consortium: file}))
+	at := time.Unix(signedAt, 0).Add(after)
+	testkit.NoError(t, os.Chtimes(filepath.Join(h.Dir, trustFile), at, at))
+}
+
 func TestAHostFollowsARestoreFromBeforeItsTrustFile(t *testing.T) {
 	for signers, want := range map[int]bool{1: false, 2: true} {
 		own := fakeledger.New()
 		restored := own.Recovered().SignedBy(own.Members[:signers]...)
 		h := hostOf(t, own.ID)
-		h.trust = &evidence.Policy{Consortium: own.Grow(3).Consortium()}
+		h.hasRenewed(t, own.Grow(3).Consortium(), time.Minute)
 		h.Peers = []string{serve(t, own.ID, openAs(t, own, own.ID.Cert)).URL(), serve(t, restored.ID, openAs(t, restored, restored.ID.Cert)).URL()}
 		h.node = &node{Process: idle{}, voted: true} // so the survey waits for all addresses
 		found := h.survey(t.Context())
@@ -107,5 +143,89 @@ func TestAHostFollowsARestoreFromBeforeItsTrustFile(t *testing.T) {
 			t.Errorf("with %d of 3 signatures, got %+v, want the restored service: %t", signers, found.serving, want)
 		}
 		found.close()
+	}
+}
+
+// withResponses responds as openAs does, but for some paths.
+func withResponses(t *testing.T, l *fakeledger.Ledger, bodies map[string]any) http.HandlerFunc {
+	return func(w http.ResponseWriter, r *http.Request) {
+		for path, body := range bodies {
+			if path == r.URL.Path || path == r.URL.RequestURI() {
+				testkit.NoError(t, json.NewEncoder(w).Encode(body))
+				return
+			}
+		}
+		openAs(t, l, l.ID.Cert)(w, r)
+	}
+}
+
+// One party has kept the restored node from the other hosts, so members have given the restore up, and the service has
+// gone on. Their signatures do not say how much they agreed to lose.
+func TestAHostFollowsNoRestoreThatWasWithheld(t *testing.T) {
+	for after, want := range map[time.Duration]bool{renewEvery - time.Minute: true, renewEvery + time.Minute: false} {
+		own := fakeledger.New()
+		restored := own.Recovered().SignedBy(own.Members...)
+		h := hostOf(t, own.ID)
+		h.hasRenewed(t, own.Grow(3).Consortium(), after)
+		err := h.checkSucceeds(t.Context(), serve(t, restored.ID, restored.ServeHTTP))
+		if (err == nil) != want {
+			t.Errorf("with a trust file from %s after the signatures, got %v, want that the host follows: %t", after, err, want)
+		}
+	}
+}
+
+// A keeper signs only if it knows of no loss, so its signature is no consent to one.
+func TestAHostFollowsNoLossThatOnlyAKeeperHasSigned(t *testing.T) {
+	member := testkit.Must(identity.NewMember("member", identity.Secp256r1, time.Now()))
+	keeper := testkit.Must(identity.NewMember("keeper", identity.Secp256r1, time.Now()))
+	for grown, want := range map[int]bool{0: true, 3: false} {
+		own := fakeledger.New()
+		recovered := own.Recovered()
+		header := cose.GovHeader{MsgType: cose.MsgKeeper, CreatedAt: signedAt, Service: own.ID.Fingerprint()}
+		delegation := testkit.Must(cosetest.SignGov(member.Key, "any ID", header, testkit.Must(cose.EncodeDelegation(&keeper.Key.PublicKey, 1))))
+		statement := succession.Statement{
+			Kind: succession.KindSuccession, Signer: testkit.Must(identity.PublicKeyDER(member.Key.Public())),
+			Service: testkit.Must(identity.ParseCertPEM([]byte(recovered.ID.Cert))).Raw, Root: recovered.Newest(),
+			OldKey: own.ID.Fingerprint(), LastKept: own.Newest().TxID,
+		}
+		header = cose.GovHeader{MsgType: cose.MsgSuccession, CreatedAt: signedAt, Service: recovered.ID.Fingerprint(), Delegation: string(delegation)}
+		message := testkit.Must(cosetest.SignGov(keeper.Key, "any ID", header, testkit.Must(statement.Encode())))
+		file := own.Grow(grown).Consortium()
+		file.Members = []succession.Member{{Key: identity.ServiceKID(member.Key.Public()), Keeper: identity.ServiceKID(keeper.Key.Public())}}
+		file.Threshold = 1
+		h := hostOf(t, own.ID)
+		h.hasRenewed(t, file, time.Minute)
+		node := withResponses(t, recovered, map[string]any{succession.Path: map[string]any{"value": [][]byte{message}}})
+		err := h.checkSucceeds(t.Context(), serve(t, recovered.ID, node))
+		if (err == nil) != want {
+			t.Errorf("with %d lost writes, got %v, want that the host follows: %t", grown, err, want)
+		}
+	}
+}
+
+// At first, one party runs the only node of a restored service.
+func TestRestoredNodeCannotChooseWhomAHostTrusts(t *testing.T) {
+	own := fakeledger.New()
+	restored := own.Recovered().SignedBy(own.Members[:2]...)
+	restored.Members = own.Members[:1]
+	file := own.Grow(3).Consortium()
+	h := hostOf(t, own.ID)
+	h.hasRenewed(t, file, time.Minute)
+	service := serve(t, restored.ID, withResponses(t, restored, map[string]any{
+		"/node/network":       client.Network{ServiceStatus: string(tables.ServiceOpening)},
+		govwire.PathProposals: govwire.List[govwire.Proposal]{Value: []govwire.Proposal{}},
+	}))
+	testkit.NoError(t, h.trustRestored(t.Context(), service))
+	next := testkit.Must(ParseTrustFile(testkit.Must(readOwn(filepath.Join(h.Dir, trustFile))))).Consortium
+	if testkit.Must(next.Service()).Fingerprint() != service.key {
+		t.Error("the host does not trust the restored key")
+	}
+	if !slices.Equal(succession.Keys(next.Members), succession.Keys(file.Members)) {
+		t.Errorf("the host trusts %d members, want the 3 of its last trust file", len(next.Members))
+	}
+	h.follow(service)
+	seized := restored.Recovered().SignedBy(own.Members[0])
+	if h.checkSucceeds(t.Context(), serve(t, seized.ID, seized.ServeHTTP)) == nil {
+		t.Error("the host follows a recovery that one of three members has signed")
 	}
 }

@@ -178,7 +178,7 @@ func (h *host) checkSucceeds(ctx context.Context, p *peer) error {
 	key, err := chain.Key(p.key)
 	if errors.As(err, new(*succession.FloorError)) {
 		p.replaces, p.lacksFloor = []string{h.state.Service}, true
-		return nil
+		return h.checkLossApproved(messages, p.key)
 	}
 	if err != nil {
 		return err

@@ -12,11 +12,12 @@ import (
 	"synod/internal/base/progress"
 	"synod/internal/managed/backup/backupstore"
 	"synod/internal/managed/backup/copying"
+	"synod/internal/store/takeover"
 	"synod/internal/store/wholefile"
 )
 
 // downloading marks a directory whose files Fetch has written, and may therefore change or remove.
-const downloading = "backup.incomplete"
+const downloading = takeover.IncompleteFile
 
 // Interrupted reports whether dir has the files of a Fetch that has not ended.
 func Interrupted(dir string) bool {

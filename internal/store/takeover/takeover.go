@@ -11,6 +11,9 @@ import (
 	"synod/internal/store/wholefile"
 )
 
+// IncompleteFile lies beside the directories of a backup until all of it is downloaded and verified.
+const IncompleteFile = "backup.incomplete"
+
 // Ledger fills the ledger directory to from that of a stopped node, with the directories below it. A missing
 // directory counts as empty.
 func Ledger(ctx context.Context, to, from string) error {

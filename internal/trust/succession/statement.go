@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"slices"
 	"sync"
+	"time"
 
 	"synod"
 	"synod/internal/base/textfile"
@@ -128,6 +129,7 @@ type Signed struct {
 	Statement
 	SignerKey string           // the fingerprint of Signer
 	Identity  trusted.Identity // of Service
+	CreatedAt time.Time        // by the signer's clock
 	// Delegation names the keeper that has signed for Signer, or is nil.
 	Delegation *cose.Delegation
 	keeperKey  string // the fingerprint of that keeper
@@ -183,6 +185,7 @@ func parse(message []byte) (*Signed, error) {
 		}
 		s.keeperKey = identity.ServiceKID(s.Delegation.Keeper())
 	}
+	s.CreatedAt = time.Unix(int64(header.CreatedAt), 0) //nolint:gosec // only compared, and an overflow is long ago
 	s.SignerKey = identity.ServiceKID(signer)
 	s.Identity = trusted.FromCertificate(service)
 	s.subject = s.findSubject()
