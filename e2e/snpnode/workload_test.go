@@ -67,12 +67,12 @@ func newWorkload(root *simulated.Root, pinned, url, changes string) *workload {
 
 // call returns a refusal as an error with the refusal's text.
 func (w *workload) call(method, endpoint, token string, body []byte) ([]byte, error) {
-	request := testkit.Must(http.NewRequest(method, w.url+"/kbs/v0/"+endpoint, bytes.NewReader(body)))
-	request.Header.Set("X-Synod-Wait", "ordered") // a hostile workload would ask for this
+	request := testkit.Must(http.NewRequest(method, w.url+"/kbs/v0/"+endpoint, bytes.NewReader(body))) //nolint:gosec // the test's own node
+	request.Header.Set("X-Synod-Wait", "ordered")                                                      // a hostile workload would ask for this
 	if token != "" {
 		request.Header.Set("Authorization", "Bearer "+token)
 	}
-	response, err := w.web.Do(request)
+	response, err := w.web.Do(request) //nolint:gosec // as above
 	if err != nil {
 		return nil, err
 	}

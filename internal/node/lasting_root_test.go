@@ -199,7 +199,7 @@ func TestOnlyNodesReadTheKeyOfTheLastingRoot(t *testing.T) {
 		}
 		line := strings.Split(r.RootSecret(), "\n")[1]
 		testkit.NoError(t, filepath.WalkDir(s.dir, func(path string, d fs.DirEntry, _ error) error {
-			content, _ := os.ReadFile(path) // also a directory, or a file that the node has just renamed
+			content, _ := os.ReadFile(path) //nolint:gosec // also a directory, or a file that the node has just renamed
 			if strings.Contains(string(content), line) {
 				t.Errorf("%s has the key", d.Name())
 			}

@@ -250,7 +250,7 @@ func newOtherServer(t *testing.T, offer api.Login) *otherServer {
 		s.mu.Lock()
 		defer s.mu.Unlock()
 		s.tokens = append(s.tokens, r.Header.Values("Authorization")...)
-		_ = json.NewEncoder(w).Encode(offer)
+		_ = json.NewEncoder(w).Encode(offer) //nolint:gosec // the secret of a public client
 	})
 	return s
 }

@@ -53,7 +53,7 @@ func (g *Gate) KeepRoot(tx *kv.Tx) error {
 	case !isChosen && isMade:
 		tx.Delete(tables.LastingRootKeys, tables.UnitKey())
 		return nil
-	case !isChosen, isCurrent && keys.Certified == g.service.KID(), !isOpen(tx), g.proven() != nil, hasFormerReader(tx):
+	case !isChosen, isCurrent && keys.Certified == g.service.KID(), !g.mayUseRoot(tx):
 		return nil
 	case isCurrent:
 		return g.certifySuccessor(tx, keys)
@@ -63,6 +63,11 @@ func (g *Gate) KeepRoot(tx *kv.Tx) error {
 		return fmt.Errorf("make the lasting root: %w", err)
 	}
 	return g.certifyService(tx, keys)
+}
+
+// mayUseRoot is false while the root has to wait.
+func (g *Gate) mayUseRoot(tx *kv.Tx) bool {
+	return isOpen(tx) && g.proven() == nil && !hasFormerReader(tx)
 }
 
 // hasFormerReader reports whether the next entry could be read by a node that members have retired, or under rules that

@@ -76,8 +76,10 @@ func TestImporterThatMayChangeAFunctionClosesItsSum(t *testing.T) {
 			"src/renamed.js": `export { rates as prices } from "./rates"`,
 			"src/sibling.js": `import { prices } from "./index"; Reflect.set(prices, "all", RATE)`,
 		}},
-		"CommonJS": {`import { rates } from "./rates"; const rate = () => rates.all`, `import { rates } from "./rates"; Reflect.set(rates, "all", RATE)`,
-			files{"src/rates.js": `exports.rates = { all: 1 }`}},
+		"CommonJS": {
+			`import { rates } from "./rates"; const rate = () => rates.all`, `import { rates } from "./rates"; Reflect.set(rates, "all", RATE)`,
+			files{"src/rates.js": `exports.rates = { all: 1 }`},
+		},
 		"JSON": {`import rates from "./r.json"; const rate = () => rates.all`, `import rates from "./r.json"; rates.all = RATE`, files{"src/r.json": `{"all":1}`}},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -115,7 +115,7 @@ test('no action of the examples needs JSON', () => {
       .map(([dir, f]) => example(`${dir}/constitution/${f}.js`))
       .join('\n'),
   )
-  expect(all.size).toBe(12)
+  expect(all.size).toBe(13)
   for (const [name, d] of all) expect(JSON.stringify(fillDescribed(name, d, {}).fields)).not.toContain('JSON')
   expect(fillDescribed('open_round', all.get('open_round')!, { 'args/"round"': '2027-Q1' }).actions[0]).toEqual(
     JSON.parse(example('shared-risk/samples/first-round.json')).actions[1],
