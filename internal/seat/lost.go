@@ -199,7 +199,11 @@ func (h *host) offer(ctx context.Context) (outcome, error) {
 	if err != nil {
 		return outcome{}, err
 	}
-	statements, err := seats.HostStatements(ctx, own, h.Host.Certificate)
+	due := seats.HostStatements
+	if h.node.backup != "" {
+		due = seats.BackupStatements
+	}
+	statements, err := due(ctx, own, h.Host.Certificate)
 	if err != nil {
 		return outcome{}, err
 	}

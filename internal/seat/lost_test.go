@@ -15,6 +15,7 @@ import (
 	"synod/internal/crypto/identity"
 	"synod/internal/lab/fakeledger"
 	"synod/internal/lab/testkit"
+	"synod/internal/member/candidate"
 	"synod/internal/member/seats"
 	"synod/internal/node/nodewire"
 	"synod/internal/trust/succession"
@@ -46,20 +47,30 @@ func newOutage(t *testing.T) *outage {
 	return o
 }
 
-// offerOf starts a recovery for which a host has vouched.
-func offerOf(t *testing.T, lost, host *fakeledger.Identity) *peer {
-	recovery := fakeledger.NewIdentity(lost)
-	var message atomic.Value
-	p := serve(t, recovery, func(w http.ResponseWriter, r *http.Request) {
+// serveRecovery starts a recovering node that keeps the last statement which it has got.
+func serveRecovery(t *testing.T, recovery *fakeledger.Identity, listed ...seats.Seat) *peer {
+	var messages atomic.Value
+	messages.Store([][]byte{})
+	return serve(t, recovery, func(w http.ResponseWriter, r *http.Request) {
 		response := recovery.Evidence[r.URL.Path]
 		switch {
 		case r.Method == http.MethodPost:
-			message.Store(testkit.Must(io.ReadAll(r.Body)))
+			messages.Store([][]byte{testkit.Must(io.ReadAll(r.Body))})
 		case strings.HasPrefix(succession.Path, r.URL.Path):
-			response = map[string]any{"value": []any{message.Load()}}
+			response = map[string]any{"value": messages.Load()}
+		case r.URL.Path == "/gov/service/seats":
+			response = map[string]any{"value": listed}
+		case r.URL.Path == "/gov/service/members":
+			response = map[string]any{"value": []client.MemberInfo{}}
 		}
 		testkit.NoError(t, json.NewEncoder(w).Encode(response))
 	})
+}
+
+// offerOf starts a recovery for which a host has vouched.
+func offerOf(t *testing.T, lost, host *fakeledger.Identity) *peer {
+	recovery := fakeledger.NewIdentity(lost)
+	p := serveRecovery(t, recovery)
 	cert := testkit.Must(identity.ParseCertPEM([]byte(host.Cert)))
 	signer := testkit.Must(client.NewKeySigner([]byte(host.Cert), []byte(testkit.Must(identity.KeyPEM(host.Key)))))
 	statement := testkit.Must(delegation.Vouch(cert, lost.Fingerprint(), recovery.Fingerprint()))
@@ -92,4 +103,28 @@ func TestAnAddressThatHangsHidesNoOffer(t *testing.T) {
 		panic(http.ErrAbortHandler)
 	})
 	o.wantGivenUp(t, hanging, o.offer)
+}
+
+// Members accept both statements, and keepers only the one without the mark.
+func TestAHostMarksTheOfferOfABackup(t *testing.T) {
+	for _, backup := range []string{"", "ledger_1-4.committed"} {
+		service, keys := fakeledger.NewIdentity(nil), fakeledger.NewIdentity(nil)
+		recovery := fakeledger.NewIdentity(service)
+		h := hostOf(t, service)
+		h.Host.Certificate = testkit.Must(identity.ParseCertPEM([]byte(keys.Cert)))
+		h.Host.Signer = testkit.Must(client.NewKeySigner([]byte(keys.Cert), []byte(testkit.Must(identity.KeyPEM(keys.Key)))))
+		h.state.Seat = "own"
+		h.node = &node{Process: idle{}, home: home{dir: t.TempDir()}, backup: backup}
+		testkit.NoError(t, os.WriteFile(h.node.home.path(ServiceCertificateFile), []byte(recovery.Cert), 0o600))
+		testkit.NoError(t, os.WriteFile(h.node.home.path(NodeCertificateFile), []byte(identity.CertPEM(recovery.Node.Certificate[0])), 0o600))
+		own := seats.Seat{Name: "own", HostID: h.id(), HostKey: keys.Fingerprint(), NodeID: h.node.home.nodeID()}
+		p := serveRecovery(t, recovery, own)
+		h.OwnURL = p.URL()
+		_, _ = h.offer(t.Context()) // the response to the statement names no transaction
+		testkit.Must(seats.OfferAt(t.Context(), p.Client, []seats.Seat{own}))
+		asOwn := delegation.WithoutBackups(testkit.Must(candidate.Messages(t.Context(), p.Client)), p.key)
+		if delegation.VouchedAfterAny(asOwn, []string{own.HostKey}, p.key) != (backup == "") {
+			t.Errorf("with the backup %q, %d statements call the ledger the host's own", backup, len(asOwn))
+		}
+	}
 }

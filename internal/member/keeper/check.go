@@ -20,8 +20,21 @@ import (
 
 var errNotVouched = errors.New("the recovering node is virtual, so the keeper waits for a host that the member trusts to sign the new key (synod keeper vouch)")
 
+var errBackup = errors.New("a host offers a backup, which only members can approve")
+
+// isBackup reports whether hosts have vouched for a candidate only as for a backup. That may lack the commits since the
+// keeper's last poll, and yet pass the review.
+func (k *Keeper) isBackup(n *node, state *monitor.State) bool {
+	hosts := k.presentHosts(state)
+	asOwn := delegation.WithoutBackups(n.messages, n.key)
+	return delegation.VouchedAfterAny(n.messages, hosts, n.key) && !delegation.VouchedAfterAny(asOwn, hosts, n.key)
+}
+
 // check returns the approval of a candidate about which the review has no doubt.
 func (k *Keeper) check(ctx context.Context, n *node, state *monitor.State) (approved, error) {
+	if k.isBackup(n, state) {
+		return approved{}, errBackup
+	}
 	anchor := &state.Baseline.Anchor
 	seen, err := k.seen(state, n.key)
 	if err != nil {

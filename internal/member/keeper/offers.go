@@ -100,7 +100,8 @@ func (all *offers) offerOf(c approved) offer {
 	if !ok {
 		return offer{approved: c}
 	}
-	return offer{c, c.history.VouchedBy(c.messages, all.state.Seats()), ledger}
+	asOwn := delegation.WithoutBackups(c.messages, c.key) // a backup does not show what its host has committed
+	return offer{c, c.history.VouchedBy(asOwn, all.state.Seats()), ledger}
 }
 
 // lengthen enters an offer if it is its seat's longest, and reports whether it was.

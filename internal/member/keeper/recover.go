@@ -102,7 +102,7 @@ func (k *Keeper) candidates(ctx context.Context, out *Outcome) ([]approved, erro
 		out.Address = n.client.URL()
 		c, err := k.check(ctx, n, out.Poll.State)
 		switch {
-		case errors.Is(err, errNotVouched):
+		case errors.Is(err, errNotVouched), errors.Is(err, errBackup):
 			out.Reason = err.Error()
 		case err != nil:
 			failed = append(failed, failedNode{n, err})

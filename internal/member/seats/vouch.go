@@ -19,6 +19,15 @@ import (
 // Keepers demand one for each recovery since their last poll, and a second power cut may have come before the
 // host could vouch. So this also covers the recoveries just before, if they never opened. One that did may be a copy.
 func HostStatements(ctx context.Context, cl *client.Client, host *x509.Certificate) ([][]byte, error) {
+	return dueStatements(ctx, cl, host, delegation.Vouch)
+}
+
+// BackupStatements is HostStatements for a node that has read a backup.
+func BackupStatements(ctx context.Context, cl *client.Client, host *x509.Certificate) ([][]byte, error) {
+	return dueStatements(ctx, cl, host, delegation.VouchForBackup)
+}
+
+func dueStatements(ctx context.Context, cl *client.Client, host *x509.Certificate, vouch func(*x509.Certificate, string, string) ([]byte, error)) ([][]byte, error) {
 	answer, err := state.FetchFoundings(ctx, cl)
 	if err != nil {
 		return nil, err
@@ -36,7 +45,7 @@ func HostStatements(ctx context.Context, cl *client.Client, host *x509.Certifica
 		if delegation.Vouched(messages, []string{trusted.Fingerprint(host)}, s.Previous.ServiceKey, s.ServiceKey) {
 			continue
 		}
-		statement, err := delegation.Vouch(host, s.Previous.ServiceKey, s.ServiceKey)
+		statement, err := vouch(host, s.Previous.ServiceKey, s.ServiceKey)
 		if err != nil {
 			return nil, err
 		}
