@@ -46,7 +46,7 @@ type host struct {
 	failures  map[string]int // by code: nodes that have failed before they voted
 	said      string         // the last line of say
 
-	refusedBackup *string // the last listBackup that could not be offered; nil if there is none
+	refusedBackup *refusedBackup // nil if there is none
 }
 
 // outcome is the result of a round.

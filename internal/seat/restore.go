@@ -12,6 +12,7 @@ import (
 	"synod/client"
 	"synod/internal/member/records"
 	"synod/internal/member/seats"
+	"synod/internal/store/founding"
 	"synod/internal/store/takeover"
 	"synod/internal/trust/succession"
 )
@@ -54,7 +55,7 @@ func (h *host) restore(ctx context.Context, found *survey) (out outcome, isBusy 
 	if offered != "" {
 		h.stopNode("the backup in " + h.backup().dir + " is gone or has changed")
 	}
-	certificate := h.checkBackup(ctx, list)
+	certificate := h.checkBackup(ctx, found, list)
 	if certificate == "" {
 		return outcome{}, false, nil
 	}
@@ -62,8 +63,16 @@ func (h *host) restore(ctx context.Context, found *survey) (out outcome, isBusy 
 	return out, true, err
 }
 
-// checkBackup returns the certificate of the backup's key, or "". Files that are no backup must not cost the seat its node.
-func (h *host) checkBackup(ctx context.Context, list string) string {
+// refusedBackup keeps the host from reading the same files in each round.
+type refusedBackup struct {
+	list        string
+	certificate string   // "" if the files are no backup
+	keys        []string // of the services in its ledger
+}
+
+// checkBackup returns the certificate of the backup's key, or "". Files that are no backup of this service must not cost
+// the seat its node.
+func (h *host) checkBackup(ctx context.Context, found *survey, list string) string {
 	_, err := os.Lstat(h.backup().dir)
 	if err != nil {
 		h.refusedBackup = nil
@@ -73,15 +82,63 @@ func (h *host) checkBackup(ctx context.Context, list string) string {
 	if err == nil { // synod backup verify --to writes in place, and verifies last
 		return ""
 	}
-	if h.refusedBackup != nil && *h.refusedBackup == list {
+	refused := h.refusedBackup
+	if refused != nil && refused.list == list {
+		if refused.certificate != "" && h.isOfService(ctx, found, refused.keys) { // a node may not have responded before
+			return refused.certificate
+		}
 		return ""
 	}
 	certificate, err := h.certificateOfBackup(h.backup())
 	if err != nil {
-		h.refusedBackup = &list
+		h.refusedBackup = &refusedBackup{list: list}
 		h.say(ctx, slog.LevelWarn, "the backup is not offered: "+err.Error())
+		return ""
 	}
-	return certificate
+	keys := keysOf(certificate)
+	if h.isOfService(ctx, found, keys) {
+		return certificate
+	}
+	// The host may have missed a recovery, or members may have dropped one. Only this case reads the whole ledger.
+	keys = append(keys, keysOf(takeover.Certificates(h.backup().path(LedgerDir))...)...)
+	if h.isOfService(ctx, found, keys) {
+		return certificate
+	}
+	h.refusedBackup = &refusedBackup{list, certificate, keys}
+	h.say(ctx, slog.LevelWarn, fmt.Sprintf("the backup is not offered: its ledger has no key that this service is known to have had. Remove %s, and fetch a backup of this service", h.backup().dir))
+	return ""
+}
+
+func keysOf(certificates ...string) (keys []string) {
+	for _, certificate := range certificates {
+		key, err := client.ServiceIDOf([]byte(certificate))
+		if err == nil {
+			keys = append(keys, key)
+		}
+	}
+	return keys
+}
+
+// isOfService reports whether the service has had one of some keys. Only its nodes know those from before the host's
+// first trust file. If the service is lost, a host with a new disk can ask nobody, and has nothing to give up.
+func (h *host) isOfService(ctx context.Context, found *survey, keys []string) bool {
+	isEmpty := h.node == nil && !h.state.Voted
+	if slices.ContainsFunc(keys, h.state.hasTrusted) || isEmpty && found.serving == nil {
+		return true
+	}
+	ctx, cancel := context.WithTimeout(ctx, silenceMax)
+	defer cancel()
+	for _, p := range found.peers {
+		isOwn := h.node != nil && p.key == h.node.serviceKey()
+		if !isOwn && p != found.serving && !h.state.hasTrusted(p.key) {
+			continue
+		}
+		_, history, _ := seats.HistoryAt(ctx, p.Client) // the next round asks again
+		if slices.ContainsFunc(history, func(s *founding.Statement) bool { return slices.Contains(keys, s.Previous.ServiceKey) }) {
+			return true
+		}
+	}
+	return false
 }
 
 func (h *host) startRestore(ctx context.Context, list, certificate string) (outcome, error) {

@@ -37,6 +37,12 @@ func (h *host) getsBackup(t *testing.T, signer *fakeledger.Identity, ranges stri
 	testkit.NoError(t, os.Remove(h.backup().path(ServiceCertificateFile)))
 }
 
+// getsAside gives the host a ledger that was set aside, which has its certificate beside it.
+func (h *host) getsAside(t *testing.T, signer *fakeledger.Identity) {
+	testkit.NoError(t, os.MkdirAll(h.backup().path(LedgerDir), 0o700))
+	h.backup().hasSigned(t, signer, 2, "1-4")
+}
+
 // restoreStep takes the restore's part of a round in which a key has a quorum.
 func (h *host) restoreStep(t *testing.T, serving *fakeledger.Identity) (isBusy bool) {
 	_, isBusy, err := h.restore(t.Context(), &survey{serving: &peer{key: serving.Fingerprint()}})
@@ -50,12 +56,47 @@ func TestFilesThatAreNoBackupOfTheServiceStopNoNode(t *testing.T) {
 		"nothing":        func(*host) {},
 		"no signature":   func(h *host) { h.getsBackup(t, service, "") },
 		"an unknown key": func(h *host) { h.getsBackup(t, fakeledger.NewIdentity(nil), "1-4") },
+		"another service's ledger, with its certificate": func(h *host) { h.getsAside(t, fakeledger.NewIdentity(nil)) },
 	} {
 		h := votingHost(t, service)
 		put(h)
 		if h.restoreStep(t, service) || h.node == nil || !h.state.Voted {
 			t.Errorf("%s: the host has given its node up", name)
 		}
+	}
+}
+
+func TestBackupFromBeforeTheHostsFirstTrustFileIsOffered(t *testing.T) {
+	earlier := fakeledger.NewIdentity(nil)
+	service := fakeledger.NewIdentity(earlier)
+	h := votingHost(t, service)
+	h.getsAside(t, earlier)
+	for _, step := range []struct {
+		name string
+		peer *peer
+		want bool
+	}{
+		{"a stranger", serveRecovery(t, fakeledger.NewIdentity(earlier)), false},
+		{"a node of the service", serveRecovery(t, service), true},
+	} {
+		_, isBusy, err := h.restore(t.Context(), &survey{peers: []*peer{step.peer}})
+		if err != nil || isBusy != step.want {
+			t.Errorf("%s names the backup's key: got %t and %v, want an offer: %t", step.name, isBusy, err, step.want)
+		}
+	}
+}
+
+func TestHostWithANewDiskOffersAnyBackupOnlyIfTheServiceIsLost(t *testing.T) {
+	service := fakeledger.NewIdentity(nil)
+	h := hostOf(t, service)
+	h.trust = &evidence.Policy{Consortium: &succession.Consortium{ServiceCertificate: service.Cert}}
+	h.getsAside(t, fakeledger.NewIdentity(nil))
+	if h.restoreStep(t, service) {
+		t.Fatal("the host offers another service's ledger instead of joining")
+	}
+	_, isBusy, err := h.restore(t.Context(), &survey{})
+	if err != nil || !isBusy {
+		t.Errorf("got %t and %v, want an offer, since no node can name the service's earlier keys", isBusy, err)
 	}
 }
 

@@ -26,6 +26,22 @@ func LastCertificate(dir string) string {
 	return ""
 }
 
+// Certificates returns those of all services in a ledger directory, as PEM. It verifies nothing.
+func Certificates(dir string) []string {
+	var all []string
+	chunks, _, _ := ledger.List(dir) // without files, there is none
+	for _, c := range chunks {
+		lastEntry(c, func(e *ledger.Entry) bool {
+			certificate := certificateIn(e)
+			if certificate != "" {
+				all = append(all, certificate)
+			}
+			return false
+		})
+	}
+	return slices.Compact(all)
+}
+
 func certificateIn(e *ledger.Entry) string {
 	if !bytes.Contains(e.PublicMaps, []byte(tables.Service)) {
 		return ""

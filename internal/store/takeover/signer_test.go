@@ -20,3 +20,12 @@ func TestLastSignerPassesOverASecondSignature(t *testing.T) {
 		t.Errorf("the signer is %q beside an ML-DSA signature, and %q without one", got, want)
 	}
 }
+
+func TestCertificatesEndWithTheLast(t *testing.T) {
+	t.Parallel()
+	const dir = "../../node/testdata/ccf-releases/7/ledger"
+	all := takeover.Certificates(dir)
+	if len(all) == 0 || all[len(all)-1] != takeover.LastCertificate(dir) {
+		t.Errorf("got %q, want a list that ends with the last certificate", all)
+	}
+}
