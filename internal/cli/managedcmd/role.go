@@ -12,6 +12,7 @@ var commandRoles = map[string]string{
 	"backup restore":   "operator",
 	"backup test":      "operator",
 	"backup verify":    "operator",
+	"backup fetch":     "member",
 	"backup delete":    "owner",
 	"operation cancel": "operator",
 }

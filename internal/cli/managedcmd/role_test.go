@@ -24,6 +24,7 @@ func TestRefusalNamesTheRoleThatTheCommandNeeds(t *testing.T) {
 		"backup schedule x --keep 1":             "operator",
 		"backup test x latest":                   "operator",
 		"backup verify x latest":                 "operator",
+		"backup fetch x latest files":            "member",
 		"backup restore x latest":                "operator",
 		"backup restore x latest --in-place":     "owner",
 		"backup delete x latest --yes":           "owner",

@@ -52,6 +52,17 @@ func TestOnlyMembersAndOwnersOfTheNetworkGetABackupsArchive(t *testing.T) {
 	}
 }
 
+func TestRefusedDownloadIsInTheNetworksAuditLog(t *testing.T) {
+	b := newRestoreBench(t)
+	b.BackupFiles = &recordedFiles{}
+	b.grant("otto", "operator", bankPath)
+	b.as(t, "otto", "GET", backupsPath+"/"+bankLive+"/archive"+ownQuery, "")
+	entries, err := b.Store.Audit(t.Context(), model.AuditFilter{Target: bankPath, Limit: 1})
+	if err != nil || len(entries) != 1 || !strings.HasSuffix(entries[0].Action, "/archive/read") || !strings.HasPrefix(entries[0].Result, "403") {
+		t.Errorf("got %+v and %v, want the refusal", entries, err)
+	}
+}
+
 func TestVerifyAndDeleteNeedTheirRightOnTheNetwork(t *testing.T) {
 	b, files := newRestoreBench(t), &recordedFiles{}
 	b.BackupFiles = files
@@ -62,6 +73,7 @@ func TestVerifyAndDeleteNeedTheirRightOnTheNetwork(t *testing.T) {
 		{"eve", "owner", elsewhere, 403, 403},
 		{"rita", "reader", bankPath, 403, 403},
 		{"otto", "operator", bankPath, 200, 403},
+		{"mia", "member", bankPath, 200, 403}, // synod backup fetch asks for the key first
 		{"olga", "owner", bankPath, 200, 204},
 	} {
 		b.grant(test.user, test.role, test.scope)
@@ -73,7 +85,7 @@ func TestVerifyAndDeleteNeedTheirRightOnTheNetwork(t *testing.T) {
 	}
 	b.want(t, 404, "DELETE", backupsPath+"/"+bankLive+ownQuery+"&network=shop", "")
 	b.want(t, 400, "DELETE", backupsPath+"/"+bankLive+ownQuery+"&uri=s3://other", "")
-	if want := []string{"verify " + bankStore, "verify " + bankStore, "delete " + bankStore}; !slices.Equal(files.calls, want) {
+	if want := []string{"verify " + bankStore, "verify " + bankStore, "verify " + bankStore, "delete " + bankStore}; !slices.Equal(files.calls, want) {
 		t.Errorf("got %q, want %q", files.calls, want)
 	}
 }

@@ -20,9 +20,9 @@ type BackupFiles interface {
 	DeleteBackup(ctx context.Context, b model.BackupRecord) error
 }
 
-// backupOfPath returns the backup that a request names, if the caller has a right on its network. The work on
+// backupOfPath returns the backup that a request names, if the caller has one of some rights on its network. The work on
 // it is no operation, because that network may be gone. So the response may take long.
-func (s *Server) backupOfPath(c *call, right model.Right) (model.BackupRecord, error) {
+func (s *Server) backupOfPath(c *call, rights ...model.Right) (model.BackupRecord, error) {
 	var f api.Faults
 	from := s.backupSource(c, api.RestoreRequest{Share: new(c.params["backup"])}, &f)
 	from.Target = c.query.Get("uri")
@@ -41,7 +41,9 @@ func (s *Server) backupOfPath(c *call, right model.Right) (model.BackupRecord, e
 	if err != nil {
 		return b, err
 	}
-	if err := s.allowOnBackup(c.r.Context(), c.principal, right, c.route.action, b); err != nil {
+	c.target = b.Network // so that a refusal is in that network's audit log
+	err = s.allowAnyOnBackup(c, rights, b)
+	if err != nil {
 		return b, err
 	}
 	if !isOfNetwork(b, network) {
@@ -55,8 +57,24 @@ func (s *Server) backupOfPath(c *call, right model.Right) (model.BackupRecord, e
 	return b, err
 }
 
+// allowAnyOnBackup returns the refusal of the last right, if the caller has none.
+func (s *Server) allowAnyOnBackup(c *call, rights []model.Right, b model.BackupRecord) (err error) {
+	for _, right := range rights {
+		err = s.allowOnBackup(c.r.Context(), c.principal, right, c.route.action, b)
+		if err == nil {
+			return nil
+		}
+	}
+	return err
+}
+
+// verifyBackup also serves those who may download the backup, because they check its files with the key in the result.
 func (s *Server) verifyBackup(c *call) (*model.BackupCheck, error) {
-	b, err := s.backupOfPath(c, model.Operate)
+	rights := []model.Right{model.Govern, model.Operate}
+	if c.principal.needs == "member" { // for a download, the role operator would not help
+		rights = []model.Right{model.Govern}
+	}
+	b, err := s.backupOfPath(c, rights...)
 	if err != nil {
 		return nil, err
 	}
