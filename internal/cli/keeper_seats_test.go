@@ -75,6 +75,14 @@ func (s *seatedService) propose(as string, actions ...client.Action) {
 // offer does a host's part after the loss of the quorum, and returns the URL of its node, which keepers then ask.
 func (s *seatedService) offer(seat, from, dir string) string {
 	s.t.Helper()
+	url := s.recoverInSeat(seat, from, dir)
+	s.run(0, "keeper vouch --as h"+seat, "has signed the new key of the recovery")
+	return url
+}
+
+// recoverInSeat is offer without the host's signature.
+func (s *seatedService) recoverInSeat(seat, from, dir string) string {
+	s.t.Helper()
 	urls := s.urls
 	s.must(os.WriteFile("seat.json", testkit.Must(json.Marshal(map[string]string{"seat": seat})), 0o600))
 	s.adjust = func(_ string, cfg *config.Config) { cfg.NodeDataFile = "seat.json" }
@@ -84,7 +92,6 @@ func (s *seatedService) offer(seat, from, dir string) string {
 	s.urls = append(urls, url)
 	since := time.Now().Add(-time.Minute).UTC().Format(time.RFC3339)
 	s.propose("--as h"+seat, client.Action{Name: "fill_seat", Args: map[string]any{"seat": seat, "node_id": s.nodeID(), "valid_from": since}})
-	s.run(0, "keeper vouch --as h"+seat, "has signed the new key of the recovery")
 	return url
 }
 
@@ -273,6 +280,26 @@ func TestKeeperFollowsTheSeats(t *testing.T) {
 	s.holdsBack("^recovering.*ledgers of more seats: b$", "k0")
 	s.offer("b", "A", "B")
 	s.until("^ready", "k0", "k1")
+}
+
+func TestApproveDoesNotCountABackupAsItsHostsLedger(t *testing.T) {
+	s := newSeatedService(t, "virtual")
+	s.run(0, "trust sign --as m2", "")
+	own := s.urls[0]
+	s.backUp("A", "lagging")
+	s.commitUnseen()
+	s.stop()
+	short := s.offer("b", "lagging", "B")
+
+	s.address = strings.TrimPrefix(own, "https://")
+	s.recoverInSeat("a", "lagging", "A2")
+	host := testkit.Must(identity.ParseCertPEM(testkit.Must(os.ReadFile("ha_cert.pem"))))
+	for _, statement := range testkit.Must(seats.BackupStatements(t.Context(), s.dial(), host)) {
+		testkit.Must(s.memberAt("A2", "ha").SubmitSuccession(t.Context(), statement))
+	}
+	s.use(short, "B")
+	s.run(0, "recovery offers", `a +`+own+` +- +offers a backup`)
+	s.run(command.ExitUndecided, "recovery approve --as m2 --policy A.json --no-wait", "Ledgers are missing from a, c")
 }
 
 func TestApproveComparesTheOffers(t *testing.T) {

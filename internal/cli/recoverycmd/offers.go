@@ -31,6 +31,7 @@ const (
 const (
 	noResponse   = "no response"
 	noOffer      = "no offer"
+	onlyBackup   = "offers a backup"
 	sameRecovery = "in the same recovery"
 	otherService = "of another service"
 )
@@ -135,6 +136,9 @@ func (s *offerSurvey) offerAt(ctx context.Context, cl *client.Client) seatOffer 
 	}
 	if err != nil {
 		return seatOffer{Status: noResponse}
+	}
+	if offer.IsBackup && offer.Key != s.key { // it does not show that no commit is missing
+		return seatOffer{Status: onlyBackup}
 	}
 	ledger, ok := offer.History.Ledger(s.lost, s.earlier)
 	if !ok {

@@ -25,6 +25,8 @@ type Offer struct {
 	Last synod.TxID `json:"last"`
 
 	History History `json:"-"`
+	// IsBackup says that the ledger is from a backup, so the seat's host may have later commits.
+	IsBackup bool `json:"-"`
 }
 
 // ErrNoOffer is the error for a node that has recovered nothing, or for which no seat's host has vouched.
@@ -49,7 +51,8 @@ func OfferAt(ctx context.Context, cl *client.Client, all []Seat) (*Offer, error)
 		return nil, ErrNoOffer
 	}
 	lost := history[0].Previous
-	return &Offer{Seat: seat, URL: cl.URL(), Key: key, Lost: lost.ServiceKey, Last: lost.Last, History: history}, nil
+	isBackup := history.VouchedBy(delegation.WithoutBackups(messages, key), all) != seat
+	return &Offer{Seat: seat, URL: cl.URL(), Key: key, Lost: lost.ServiceKey, Last: lost.Last, History: history, IsBackup: isBackup}, nil
 }
 
 // History has the recoveries that have led to a node's key, newest first. It is only the node's word.
