@@ -175,19 +175,23 @@ type Call struct {
 // Do sends a request and decodes the body of a successful response into out, unless out is nil or the
 // body is empty. The error is an *Error if the server responded with an error status.
 func (c *Client) Do(ctx context.Context, call Call, out any) (*Response, error) {
-	err := c.checkChange(ctx, call)
+	body, err := bodyOf(call)
+	if err != nil {
+		return nil, err
+	}
+	err = c.checkChange(ctx, call)
 	if err != nil {
 		return nil, err
 	}
 	call.Token = cmp.Or(call.Token, c.cfg.Token)
 	if call.Token != "" || c.cfg.CurrentToken == nil {
-		return c.send(ctx, call, out)
+		return c.send(ctx, call, body, out)
 	}
 	call.Token, err = c.cfg.CurrentToken(ctx, "")
 	if err != nil {
 		return nil, err
 	}
-	resp, err := c.send(ctx, call, out)
+	resp, err := c.send(ctx, call, body, out)
 	refusal, ok := errors.AsType[*Error](err)
 	if !ok || refusal.Status != http.StatusUnauthorized {
 		return resp, err
@@ -197,26 +201,27 @@ func (c *Client) Do(ctx context.Context, call Call, out any) (*Response, error) 
 	if err != nil {
 		return nil, err
 	}
-	return c.send(ctx, call, out)
+	return c.send(ctx, call, body, out)
 }
 
-func (c *Client) send(ctx context.Context, call Call, out any) (*Response, error) {
+// bodyOf returns nil for a call without a body.
+func bodyOf(call Call) ([]byte, error) {
+	if call.In == nil {
+		return nil, nil
+	}
+	body, err := json.Marshal(call.In)
+	if err != nil {
+		return nil, fmt.Errorf("encode request: %w", err)
+	}
+	return body, leak.Check("the request", body)
+}
+
+func (c *Client) send(ctx context.Context, call Call, body []byte, out any) (*Response, error) {
 	target, err := c.resolve(call.Path)
 	if err != nil {
 		return nil, err
 	}
-	var body io.Reader
-	if call.In != nil {
-		b, err := json.Marshal(call.In)
-		if err != nil {
-			return nil, fmt.Errorf("encode request: %w", err)
-		}
-		if err := leak.Check("the request", b); err != nil {
-			return nil, err
-		}
-		body = bytes.NewReader(b)
-	}
-	req, err := http.NewRequestWithContext(ctx, call.Method, target, body)
+	req, err := http.NewRequestWithContext(ctx, call.Method, target, bytes.NewReader(body))
 	if err != nil {
 		return nil, err
 	}
