@@ -206,9 +206,7 @@ func (w *world) restore(backup string, before nodes) {
 	for _, m := range w.machines { // so each keeper has seen what is lost
 		m.awaitOutput("cat keeper/state.json", fmt.Sprintf(`"\d+\.%d"`, commit))
 	}
-	offset := len(w.alice.read("seat.log"))
 	w.alice.run(strings.Replace(commands[0], "BACKUP", backup, 1))
-	w.alice.awaitLog(offset, "offering the backup")
 	w.runOnAll(func(m *machine) string {
 		return strings.NewReplacer("--as alice", "--as "+m.name, "192.0.2.", w.subnet).Replace(commands[1])
 	})

@@ -330,5 +330,6 @@ func TestApproveComparesTheOffers(t *testing.T) {
 	s.use(own, "A2")
 	s.run(command.ExitUndecided, approve, "Ledgers are missing from b, c")
 	s.run(0, approve+" --as m1 --without-seat b --without-seat c", "needs nothing more from you")
+	s.run(0, approve+" --replace-original --timeout 30s", "(?s)whether its host offers a backup.*needs nothing more from you")
 	s.hasCommitted(committed)
 }

@@ -216,3 +216,21 @@ func TestApproveOpensACopyThatLacksOnlyTransactions(t *testing.T) {
 		t.Error("the copy's certificate has replaced the original's")
 	}
 }
+
+func TestApproveOfARestoreWaitsForItsOffer(t *testing.T) {
+	const restore, waits = approve + "--replace-original --policy A.json --no-wait --as ", "waiting for the host at .* to offer the backup"
+	s := newKeptService(t, "virtual", "")
+	s.run(command.ExitUndecided, restore+"m0", waits)
+	s.reboot("A", "B", 'a')
+	s.until("^ready", "k0", "k1", "k2")
+	s.run(command.ExitUndecided, restore+"m0", waits) // the keepers' recovery is no restore
+}
+
+func TestApproveOfARestoreThatIsOpenSucceeds(t *testing.T) {
+	const restore = approve + "--replace-original --policy A.json --next-identity B/cert.pem --as "
+	l := newLineage(t)
+	l.reboot("A", "B")
+	l.run(0, restore+"m0 --as m1", approved)
+	l.run(0, restore+"m2", hasSigned)
+	l.run(0, restore+"m0", approved)
+}

@@ -45,7 +45,8 @@ recovered service would admit one, the command first proposes to repeat the ban.
 
 With seats, the command waits until more than half of the seats have offered their
 ledgers, and refuses the recovery if another seat's ledger is longer.
---without-seat leaves a seat out of both checks.
+--without-seat leaves a seat out of both checks. With --replace-original, the
+command waits while the original service still runs at --url.
 
 At the end, the command replaces the file of --service-cert with the new
 certificate, and keeps the old file beside it. A trust file needs no change.
@@ -259,7 +260,7 @@ func (a *approveCommand) repeatRounds(cmd *cobra.Command) error {
 func (a *approveCommand) waitsAfter(err error) bool {
 	line := err.Error()
 	switch {
-	case errors.Is(err, errNodesWork), errors.Is(err, errNoHostYet):
+	case errors.Is(err, errNodesWork), errors.Is(err, errNoHostYet), errors.Is(err, errMayOffer):
 	case errors.Is(err, command.ErrUndecided):
 		if a.noWait {
 			return false
@@ -295,7 +296,11 @@ func (a *approveCommand) waitsForProof() bool {
 // waitsForKeeper is for a command that has met a new node before the member's keeper has.
 func (a *approveCommand) waitsForKeeper(err error) bool {
 	refusal, ok := errors.AsType[*signing.Error](err)
-	return ok && refusal.SilentKeeper && !a.noWait && a.mayWait(a.attempt.reached, keeperTime)
+	limit := keeperTime
+	if a.replaceOriginal { // while the original runs, a keeper reports to a restore only once its host has signed the key
+		limit = hostTime
+	}
+	return ok && refusal.SilentKeeper && !a.noWait && a.mayWait(a.attempt.reached, limit)
 }
 
 // mayWait gives one wait at most a quarter of --timeout, so that the command ends with its reason.

@@ -31,6 +31,7 @@ type attempt struct {
 	// approvers is nil until the check has passed for all members of --as.
 	approvers    []*approver
 	isCopy       bool
+	isRestore    bool // see awaitRestore
 	wasClosed    bool // the command has seen the recovery wait for votes or shares
 	noQuorum     bool // see checkQuorum
 	enoughShares bool
@@ -77,7 +78,9 @@ func (a *approveCommand) connect(ctx context.Context) error {
 		if a.attempt.result.ServiceKey == service.Fingerprint() {
 			return nil
 		}
-		a.say("the recovery has begun again with another key, so the command repeats its checks")
+		if !a.replaceOriginal || a.attempt.isRestore {
+			a.say("the recovery has begun again with another key, so the command repeats its checks")
+		}
 		a.said = ""
 	}
 	a.attempt = &attempt{service: service, reached: time.Now(), result: approval{ServiceKey: service.Fingerprint()}}

@@ -31,6 +31,10 @@ func (a *approveCommand) round(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	err = a.awaitRestore(ctx)
+	if err != nil {
+		return err
+	}
 	err = a.checkAll(ctx)
 	if err != nil {
 		return err

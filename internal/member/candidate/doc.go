@@ -5,5 +5,5 @@
 //
 // The package prints nothing, saves nothing and starts no goroutine.
 //
-// Reading order: reach.go, opening.go, proposals.go, dead.go, repeat.go, share.go, waiting.go.
+// Reading order: reach.go, opening.go, proposals.go, dead.go, repeat.go, share.go, waiting.go, signed.go.
 package candidate
