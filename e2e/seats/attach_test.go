@@ -208,14 +208,13 @@ func (w *world) restore(backup string, before nodes) {
 	}
 	w.alice.run(strings.Replace(commands[0], "BACKUP", backup, 1))
 	w.runOnAll(func(m *machine) string {
-		return strings.NewReplacer("--as alice", "--as "+m.name, "192.0.2.", w.subnet).Replace(commands[1])
+		approve := strings.NewReplacer("--as alice", "--as "+m.name, "192.0.2.", w.subnet).Replace(commands[1])
+		return approve + " && " + commands[2] + " > accepted.log"
 	})
 	w.awaitVoters(w.machines, before.all()...)
 	for _, m := range w.machines {
-		m.awaitOutput("cat keeper.log", "the keeper is blocked: the keeper has raised an alert")
-		seen := len(m.read("keeper.log"))
-		m.run(commands[2])
-		m.awaitOutput(fmt.Sprintf("tail -c +%d keeper.log", seen+1), "the keeper is ready")
+		m.awaitOutput("cat accepted.log", "accepted: the recovery has lost transactions")
+		m.awaitOutput("grep 'the keeper is [rb]' keeper.log | tail -1", "the keeper is ready")
 		m.awaitOutput("ls seat/aside", "_entries_")
 	}
 }

@@ -24,6 +24,7 @@ import (
 	"synod/internal/consortium/delegation"
 	"synod/internal/lab/testkit"
 	"synod/internal/member/keeper"
+	"synod/internal/member/monitor"
 	"synod/internal/member/pemfile"
 	"synod/internal/node/nodewire"
 )
@@ -265,11 +266,20 @@ func TestKeeperAcceptsABackupFromBeforeItsTrustFile(t *testing.T) {
 	s.pass("trigger_ledger_chunk")
 	s.must(os.Chtimes("k0/trust.json", time.Time{}, time.Now().AddDate(0, 0, -8)))
 	s.until("^ready", "k0") // renews the file
+	wantWait := func() {
+		t.Helper()
+		_, err := keeper.Accept(t.Context(), keeper.Options{Dir: "k0"}, s.urls, monitor.Consent{ExpectsLoss: true})
+		if !errors.Is(err, keeper.ErrNoRestore) {
+			t.Fatalf("got %v, want a wait for the restore", err)
+		}
+	}
+	wantWait() // the original still runs
 	s.reboot("old", "restored", 'a')
 	accept := "keeper accept --dir k0 --url " + s.urls[0]
 	s.run(0, accept, "") // nobody has signed yet
 	s.until("^blocked.*lacks transaction", "k0")
 	s.until("^ready", "k1", "k2")
+	wantWait() // k0 has not polled since
 
 	running := s.startKeeper("k0")
 	defer running.Close()

@@ -1,13 +1,25 @@
 package keepercmd
 
 import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
 	"github.com/spf13/cobra"
 
+	"synod/internal/base/ctxtime"
 	"synod/internal/base/hint"
 	"synod/internal/cli/command"
 	"synod/internal/cli/monitorcmd"
 	"synod/internal/member/keeper"
 	"synod/internal/member/monitor"
+)
+
+const (
+	// restoreTime outlasts the minute for which the original service may run beside a restored one.
+	restoreTime = 3 * time.Minute
+	restorePoll = time.Second
 )
 
 // New makes synod keeper.
@@ -40,7 +52,8 @@ that these rules allow.
 
 If members have signed a recovery that has lost transactions, the command lists
 these transactions, and asks you to confirm the loss. In a script, pass their
-number with --accept-loss.
+number with --accept-loss. With that flag, the command waits up to three minutes
+until the running keeper has seen the restored service.
 
 A keeper remembers each ban of code, firmware or a chip. If members allow such a
 value again, or a ban has failed, end that ban with --lift.`,
@@ -58,7 +71,8 @@ value again, or a ban has failed, end that ban with --lift.`,
 				return err
 			}
 		}
-		accepted, err := keeper.Accept(cmd.Context(), *o, *urls, *consent)
+		consent.ExpectsLoss = cmd.Flags().Lookup("accept-loss").Value.String() != "0"
+		accepted, err := acceptOrWait(cmd.Context(), env, *o, *urls, *consent)
 		if monitor.LacksFloor(err) {
 			return hint.Add(err, "the node lacks transactions that the keeper has seen, and members have signed no recovery that explains the loss: pass another node with --url")
 		}
@@ -68,4 +82,26 @@ value again, or a ban has failed, end that ban with --lift.`,
 		return p.Line(accepted, "%s", monitorcmd.AcceptedText(accepted))
 	}
 	return c
+}
+
+// acceptOrWait repeats keeper.Accept until the keeper has met the restored service.
+func acceptOrWait(ctx context.Context, env *command.Env, o keeper.Options, urls []string, consent monitor.Consent) (*monitor.Accepted, error) {
+	began := time.Now()
+	for first := true; ; first = false {
+		accepted, err := keeper.Accept(ctx, o, urls, consent)
+		if !errors.Is(err, keeper.ErrNoRestore) {
+			return accepted, err
+		}
+		if time.Since(began) >= restoreTime {
+			return nil, hint.Add(fmt.Errorf("nothing was accepted: %w", err),
+				"check that the keeper runs, and that members have approved the restore. To accept other alerts, leave out --accept-loss")
+		}
+		if first {
+			command.Note(env, "waiting until the running keeper has seen the restored service")
+		}
+		err = ctxtime.Sleep(ctx, restorePoll)
+		if err != nil {
+			return nil, err
+		}
+	}
 }

@@ -4,16 +4,20 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 
+	"synod/internal/member/candidate"
 	"synod/internal/member/monitor"
 	"synod/internal/member/records"
+	"synod/internal/member/seats"
 	"synod/internal/store/wholefile"
 	"synod/internal/trust"
 	"synod/internal/trust/succession"
 )
 
 // Accept is monitor.AcceptAlerts for a keeper, which may keep running. urls replaces its addresses, or is nil.
+// With consent.ExpectsLoss, it returns ErrNoRestore until the keeper has met the restored service.
 //
 // If a majority has chosen a history that contradicts the keeper's record, Accept also gives that record up.
 func Accept(ctx context.Context, o Options, urls []string, consent monitor.Consent) (*monitor.Accepted, error) {
@@ -29,11 +33,22 @@ func Accept(ctx context.Context, o Options, urls []string, consent monitor.Conse
 		k.SetURLs(urls)
 	}
 	defer k.closeNodes()
-	serving, err := k.survey(ctx, &monitor.State{})
-	if err == nil { // most alerts can be accepted without a node
+	var serving []string
+	if consent.ExpectsLoss {
+		serving, err = k.findRestore(ctx)
+		if err != nil {
+			return nil, err
+		}
+	} else {
+		serving, _ = k.survey(ctx, &monitor.State{}) // most alerts can be accepted without a node
+	}
+	if len(serving) > 0 {
 		k.SetURLs(serving)
 	}
 	accepted, err := monitor.AcceptAlerts(ctx, k.monitorConfig(), monitor.Directory(o.Dir), consent)
+	if errors.Is(err, monitor.ErrOldHistory) {
+		return nil, ErrNoRestore
+	}
 	if monitor.LacksFloor(err) {
 		accepted, err = k.acceptRestore(ctx, consent, err)
 	}
@@ -49,6 +64,49 @@ func Accept(ctx context.Context, o Options, urls []string, consent monitor.Conse
 		o.ownState().RemoveRecords(k.memberKey())
 	}
 	return accepted, nil
+}
+
+// ErrNoRestore means that nothing is accepted, because the keeper has not met a restored service yet.
+var ErrNoRestore = errors.New("the keeper has not seen a restored service yet")
+
+// findRestore returns the addresses at which to accept a loss. The original service runs on until its hosts have noticed
+// the restore, and the keeper would raise its alert only after the member has accepted.
+func (k *Keeper) findRestore(ctx context.Context) ([]string, error) {
+	polled, err := monitor.Directory(k.options.Dir).Polled(ctx)
+	if err != nil {
+		return nil, err
+	}
+	published, local := seats.URLs(polled.Seats())
+	named := slices.Concat(k.settings.URLs, succession.Without(published, k.settings.URLs))
+	local = succession.Without(local, named)
+	serving, err := k.ask(ctx, slices.Concat(named, local), polled.Verified, polled)
+	if err != nil {
+		return nil, fmt.Errorf("%w: %w", ErrNoRestore, err)
+	}
+	k.dropStrangers(local, polled)
+	followed := monitor.Fingerprint(polled.Verified)
+	isLater := func(n *node) bool { return n.key != followed && !slices.Contains(polled.Verified.Previous, n.key) }
+	_, hasAlert := polled.Broken()
+	restored := slices.IndexFunc(k.nodes, func(n *node) bool { return n.quorum && isLater(n) })
+	switch {
+	case hasAlert && restored >= 0:
+		return []string{k.nodes[restored].client.URL()}, nil
+	case hasAlert: // a resume keeps the key
+		return serving, nil
+	case slices.ContainsFunc(k.nodes, isLater):
+		return nil, ErrNoRestore
+	}
+	// The keeper may follow the restore already: the member has accepted it, or the keeper had seen nothing that is lost.
+	for _, n := range k.nodes {
+		if !n.quorum {
+			continue
+		}
+		err = n.readMessages(ctx)
+		if err == nil && candidate.SignaturesOf(n.messages, followed, k.options.now()).Lately {
+			return serving, nil
+		}
+	}
+	return nil, ErrNoRestore
 }
 
 // acceptRestore accepts a recovery from a backup that is older than the trust file. The keeper has renewed that file by

@@ -28,7 +28,12 @@ type Consent struct {
 	Fingerprint string
 	// ConfirmLoss returns nil if the member accepts a loss, with the alerts that come with it. It is required.
 	ConfirmLoss func(ctx context.Context, alerts []Alert, loss *Loss) error
+	// ExpectsLoss makes AcceptAlerts return ErrOldHistory, instead of removing the alert about a history that its node does not have.
+	ExpectsLoss bool
 }
+
+// ErrOldHistory means that the node has the known key, and has lost nothing.
+var ErrOldHistory = errors.New("the node still serves the old history")
 
 // acceptance is one call of AcceptAlerts or AcceptStateFile.
 type acceptance struct {
@@ -102,6 +107,9 @@ func AcceptAlerts(ctx context.Context, cfg Config, dir Directory, consent Consen
 		loss, err = a.acceptNewHistory(ctx, state)
 		if err != nil {
 			return nil, err
+		}
+		if a.ExpectsLoss && loss == nil && Fingerprint(before) == Fingerprint(state.Verified) {
+			return nil, ErrOldHistory
 		}
 	}
 	lock, err := a.dir.lock(ctx)

@@ -81,6 +81,20 @@ func (d Directory) PolledKey() (string, error) {
 	return state.Baseline.Anchor.ServiceKey, nil
 }
 
+// Polled returns the state after the last poll, and waits for one that is under way.
+func (d Directory) Polled(ctx context.Context) (*State, error) {
+	_, err := d.PolledKey()
+	if err != nil {
+		return nil, err
+	}
+	lock, err := d.lock(ctx)
+	if err != nil {
+		return nil, err
+	}
+	defer lock.Close()
+	return d.load()
+}
+
 // Keys returns PolledKey, and then the other keys that the monitor has seen the service have.
 func (d Directory) Keys() ([]string, error) {
 	polled, err := d.PolledKey()
