@@ -94,6 +94,18 @@ func TestPartiesAttachTheirServers(t *testing.T) {
 	w.bob.awaitOutput("synod network health bank", `HistoryProven +False .*HistoryLost`)
 	w.bob.awaitOutput("synod backup create bank", "does not prove its history")
 
+	t.Log("a new trust file accepts the loss, and the schedule, the subscription and the longer backup stay")
+	attach := strings.Split(strings.ReplaceAll(w.bob.guide("network attach"), w.alice.url(), w.bob.url()), "\n")[0]
+	w.bob.awaitOutput(attach, "write a new one")
+	w.bob.run("synod trust write --policy trust.json --out restored.json --url " + w.bob.url())
+	w.bob.run(strings.Replace(attach, "trust.json", "restored.json", 1))
+	w.bob.awaitOutput("synod network health bank", `HistoryProven +True`)
+	w.bob.run("synod network notifications list bank --as bob | grep example.com")
+	commit = w.commit()
+	w.bob.backUp(commit)
+	w.bob.awaitOutput("synod backup list bank", fmt.Sprintf(`(?m) %d +\d+ +continuous$`, commit))
+	w.bob.run("synod backup fetch bank " + newer + " longer")
+
 	t.Log("a deletion only forgets")
 	w.bob.run("synod network delete bank --yes")
 	w.bob.awaitOutput("synod backup list --in store:offsite", newer)

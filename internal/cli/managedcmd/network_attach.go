@@ -29,6 +29,8 @@ That address is an interface of your own node with LedgerChunkRead.
 
 The server finds the other nodes by itself, except those on its own machine.
 To change the addresses or the trust file, repeat the command with all its flags.
+After a restore, a new trust file accepts the loss. The network keeps its backups,
+its schedule and its subscriptions.
 synod network delete forgets the service, which runs on.`,
 		Example: "  synod network attach bank --policy trust.json --url https://192.0.2.2:8000 --files-url https://127.0.0.1:8002",
 		Args:    command.Args(cobra.MaximumNArgs(1)),
@@ -57,11 +59,12 @@ synod network delete forgets the service, which runs on.`,
 		if err != nil {
 			return err
 		}
-		_, err = cl.Do(ctx, armclient.Call{Method: http.MethodPost, Path: path + "/attach", In: in}, nil)
+		before := &networkResource{}
+		_, err = cl.Do(ctx, armclient.Call{Method: http.MethodPost, Path: path + "/attach", In: in}, before)
 		if err != nil {
 			return err
 		}
-		net, err := awaitFirstProof(ctx, cl, path)
+		net, err := awaitFirstProof(ctx, cl, path, before.Properties.condition(model.ConditionHistoryProven))
 		if err != nil {
 			return err
 		}
@@ -81,12 +84,14 @@ func readTrustFile(env *command.Env, name string) (string, error) {
 }
 
 // awaitFirstProof returns a network once the server has polled it, so that the next command finds its state.
-func awaitFirstProof(ctx context.Context, cl *armclient.Client, path string) (*networkResource, error) {
+// before is the condition at the time of the request.
+func awaitFirstProof(ctx context.Context, cl *armclient.Client, path string, before model.Condition) (*networkResource, error) {
 	for {
 		net := &networkResource{}
 		_, err := cl.Do(ctx, armclient.Call{Method: http.MethodGet, Path: path}, net)
 		proven := net.Properties.condition(model.ConditionHistoryProven)
-		if err != nil || proven.Status != "Unknown" || proven.Message != "" {
+		isAcceptedLoss := proven.Status == "False" && proven.Since.Equal(before.Since)
+		if err != nil || !isAcceptedLoss && (proven.Status != "Unknown" || proven.Message != "") {
 			return net, err
 		}
 		err = ctxtime.Sleep(ctx, attachPause)

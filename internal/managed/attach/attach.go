@@ -7,14 +7,17 @@ import (
 	"os"
 	"path/filepath"
 	"reflect"
+	"slices"
 	"sync"
 	"time"
 
 	"synod/internal/base/ctxtime"
+	"synod/internal/crypto/identity"
 	"synod/internal/managed/model"
 	"synod/internal/managed/notify"
 	"synod/internal/managed/provision/backupjob"
 	"synod/internal/managed/provision/observe"
+	"synod/internal/trust/evidence"
 )
 
 // interval is the pause between two rounds, and between two proofs.
@@ -124,7 +127,13 @@ func (f *follower) round(ctx context.Context) (ended bool, _ error) {
 		err = f.forget(ctx, op)
 		return err == nil, err
 	}
-	if isOther {
+	if n.AcceptsLoss() {
+		err = f.acceptLoss()
+		if err != nil {
+			return false, err
+		}
+	}
+	if isOther || n.AcceptsLoss() {
 		f.prover.stop()
 		f.contacts.close()
 		f.contacts = contacts{named: n.Desired.Attached.Addresses(), proven: addressesOf(n.Status.Nodes)}
@@ -140,6 +149,38 @@ func (f *follower) round(ctx context.Context) (ended bool, _ error) {
 	}
 	f.runOperation(ctx, op)
 	return false, err
+}
+
+// acceptLoss begins again at the owner's new trust file. Until the status is stored, each round repeats that.
+func (f *follower) acceptLoss() error {
+	policy, err := evidence.ParsePolicy([]byte(f.net.Desired.Attached.TrustFile))
+	if err != nil {
+		return err
+	}
+	f.backup.stop()
+	f.backup.id = "" // so that an interrupted backup begins again
+	f.prover.stop()
+	err = os.RemoveAll(f.dir())
+	if err != nil {
+		return err
+	}
+	leaveHistory(&f.net, policy.Consortium.ServiceCertificate)
+	return nil
+}
+
+// leaveHistory moves a status on to the accepted history. The earlier keys still verify their backups. But without
+// Identity.From they are not the network's own, so the server neither extends these backups nor lets them expire.
+func leaveHistory(n *model.Network, certificate string) {
+	status := &n.Status
+	if !identity.SameKey(status.ServiceCertificate, certificate) {
+		status.PreviousIdentities = append(status.PreviousIdentities, model.Identity{Certificate: status.ServiceCertificate, Until: n.Desired.LossAcceptedAt})
+	}
+	for i := range status.PreviousIdentities {
+		status.PreviousIdentities[i].From = time.Time{}
+	}
+	status.ServiceCertificate, status.LossAcceptedAt = certificate, n.Desired.LossAcceptedAt
+	status.CommittedSeqno, status.Retention = 0, nil
+	status.Conditions = slices.DeleteFunc(status.Conditions, func(c model.Condition) bool { return c.Type == model.ConditionHistoryProven })
 }
 
 // forget deletes the network. Its service runs on, and its backups stay.

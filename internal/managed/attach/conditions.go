@@ -65,7 +65,7 @@ func historyProven(n model.Network, latest *proof, serves bool) model.Condition 
 	case latest == nil:
 	case latest.broken != "":
 		c.Status, c.Reason = "False", "HistoryLost"
-		c.Message = latest.broken + ". No backup expires any more. If the members accept this history, delete the network, and attach it with their new trust file"
+		c.Message = latest.broken + ". No backup expires any more. If the members accept this history, write a new trust file, and attach the network again with it (synod trust write, synod network attach)"
 	case latest.failure == nil:
 		c.Status, c.Reason = "True", "Proven"
 	default:

@@ -95,3 +95,17 @@ func TestAttachRefuses(t *testing.T) {
 		t.Errorf("with files, the network has no daily backup: %s", again.body)
 	}
 }
+
+// TestPartiesAttachTheirServers in e2e/seats has the file that does accept the loss.
+func TestTheOldTrustFileAcceptsNoLoss(t *testing.T) {
+	s := newAttachingService(t)
+	const attach = bankPath + "/attach" + ownQuery
+	s.want(t, 200, "POST", attach, attachBody(t, ""))
+	n := testkit.Must(s.Store.Networks(t.Context(), model.Filter{}))[0]
+	n.Status.Conditions = []model.Condition{{Type: model.ConditionHistoryProven, Status: "False"}}
+	testkit.NoError(t, s.Store.PutStatusUnlessChanged(t.Context(), n))
+	s.want(t, 409, "POST", attach, attachBody(t, "")).says(t, "synod trust write")
+	if testkit.Must(s.Store.Network(t.Context(), n.ID)).AcceptsLoss() {
+		t.Error("the refused request has accepted the loss")
+	}
+}

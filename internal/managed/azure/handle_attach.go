@@ -15,6 +15,7 @@ import (
 	"synod/internal/managed/model"
 	"synod/internal/member/seats"
 	"synod/internal/trust/evidence"
+	"synod/internal/trust/succession"
 )
 
 // attachedURLsMax bounds the addresses of an attachment.
@@ -71,6 +72,7 @@ func checkHasFiles(d model.Desired) error {
 }
 
 // attach makes a network for a service that others run, or gives such a network other addresses and another trust file.
+// After a rollback or a fork, that accepts the service's present history.
 func (s *Server) attach(c *call) (*api.Network, error) {
 	ctx := c.r.Context()
 	// The server connects to the given addresses, so a role on a part of it is not enough.
@@ -158,6 +160,13 @@ func (s *Server) networkToAttach(c *call, a model.Attachment) (n model.Network, 
 	case !n.IsAttached() || n.Desired.Deleted:
 		return n, cond, errorf(http.StatusConflict, model.CodeAlreadyExists, "", "The network %q already exists. Choose another name.", n.ID.Name)
 	}
+	if n.HasLostHistory() && !n.AcceptsLoss() {
+		err = checkNewTrustFile(n, a)
+		if err != nil {
+			return n, cond, err
+		}
+		n.Desired.LossAcceptedAt = s.Now().UTC()
+	}
 	hadFiles := n.IsAttached() && n.Desired.Attached.FilesURL != ""
 	if a.FilesURL != "" && !hadFiles {
 		n.Desired.Backup.Every = s.BackupPolicy.Every
@@ -165,6 +174,28 @@ func (s *Server) networkToAttach(c *call, a model.Attachment) (n model.Network, 
 	}
 	n.Desired.Attached, n.ModifiedBy = &a, c.principal.Name
 	return n, cond, checkHasFiles(n.Desired)
+}
+
+// checkNewTrustFile lets only a newly written file accept a loss. The network's own file may allow the shorter history too.
+func checkNewTrustFile(n model.Network, a model.Attachment) error {
+	old, oldErr := evidence.ParsePolicy([]byte(n.Desired.Attached.TrustFile))
+	next, nextErr := evidence.ParsePolicy([]byte(a.TrustFile))
+	err := errors.Join(oldErr, nextErr)
+	if err != nil {
+		return err
+	}
+	isKnown := func(m succession.Member) bool {
+		return slices.ContainsFunc(old.Consortium.Members, func(known succession.Member) bool { return known.Key == m.Key })
+	}
+	switch {
+	case next.Consortium.Floor.Root == old.Consortium.Floor.Root:
+		return errorf(http.StatusConflict, model.CodeOperationNotAllowed, "trustFile",
+			"The network %q has lost transactions, and this trust file is from before that. If the members accept the loss, write a new one with synod trust write.", n.ID.Name)
+	case !slices.ContainsFunc(next.Consortium.Members, isKnown):
+		return errorf(http.StatusConflict, model.CodeOperationNotAllowed, "trustFile",
+			"This trust file has no member of the network %q. If it is of another service, choose another name.", n.ID.Name)
+	}
+	return nil
 }
 
 // newAttached returns a network that still lacks its attachment.
@@ -189,11 +220,20 @@ func (s *Server) checkIsOwnService(ctx context.Context, n model.Network, proven 
 			refusal = fmt.Sprintf("This server already has the service, as the network %q.", other.ID.Name)
 		}
 	}
-	if n.EverServed() && !n.Status.HasHad(key) {
-		refusal = fmt.Sprintf("The service has a key that the network %q has not had. If members have restored the service, delete the network, and attach it again.", n.ID.Name)
+	switch {
+	case n.AcceptsLoss() && !namesKey(n.Desired.Attached, key):
+		refusal = "The trust file is from before the service's last recovery, so it accepts no loss. Write a new one with synod trust write."
+	case !n.AcceptsLoss() && n.EverServed() && !n.Status.HasHad(key):
+		refusal = fmt.Sprintf("The service has a key that the network %q has not had. If members have restored the service, repeat this when the network's health "+
+			"reports HistoryLost. If it never does, delete the network, attach it again, and repeat its backup schedule and its subscriptions.", n.ID.Name)
 	}
 	if refusal != "" {
 		return errorf(http.StatusConflict, model.CodeAlreadyExists, "urls", "%s", refusal)
 	}
 	return nil
+}
+
+func namesKey(a *model.Attachment, key string) bool {
+	policy, err := evidence.ParsePolicy([]byte(a.TrustFile))
+	return err == nil && model.ServiceKey(policy.Consortium.ServiceCertificate) == key
 }

@@ -39,6 +39,12 @@ func (n Network) HistoryInDoubt() bool {
 	return n.IsAttached() && n.Condition(ConditionHistoryProven).Status != "True"
 }
 
+// HasLostHistory reports whether an attached service has shown a rollback or a fork.
+func (n Network) HasLostHistory() bool { return n.Condition(ConditionHistoryProven).Status == "False" }
+
+// AcceptsLoss reports whether an owner has accepted a loss, and the status still describes the earlier history.
+func (n Network) AcceptsLoss() bool { return !n.Desired.LossAcceptedAt.Equal(n.Status.LossAcceptedAt) }
+
 // ReasonNotProven is the reason of ConditionHistoryProven while a service serves, but does not prove its history.
 const ReasonNotProven = "NotProven"
 

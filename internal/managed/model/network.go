@@ -108,8 +108,10 @@ type Desired struct {
 	// Kind is KindLedger, or "" for a network that runs its members' application. It never changes.
 	Kind   string `json:"kind,omitempty"`
 	Ledger Ledger `json:"ledger,omitzero"`
-	// Attached is nil unless others run the nodes. Of the other fields, only Backup, DeleteProtection and Deleted then count.
+	// Attached is nil unless others run the nodes. Of the other fields, only LossAcceptedAt, Backup, DeleteProtection and Deleted then count.
 	Attached *Attachment `json:"attached,omitempty"`
+	// LossAcceptedAt is when an owner has last accepted that the attached service has lost transactions, or zero.
+	LossAcceptedAt time.Time `json:"lossAcceptedAt,omitzero"`
 	// Curve is the founder's choice, or "". It is fixed once there is a service. Network.Curve returns the curve in use.
 	Curve string `json:"curve,omitempty"`
 
@@ -250,6 +252,8 @@ type Status struct {
 	// ServiceStatus is the status of the service: Opening, Open, Recovering or
 	// WaitingForRecoveryShares.
 	ServiceStatus string `json:"serviceStatus,omitempty"`
+	// LossAcceptedAt becomes that of Desired once the status describes the accepted history.
+	LossAcceptedAt time.Time `json:"lossAcceptedAt,omitzero"`
 	// MadeAt is when the creation of the network was complete. Its disks can have data before that.
 	MadeAt time.Time `json:"madeAt,omitzero"`
 	// Adopted has the CreatedAt of earlier records of the network, whose disks it has taken over.

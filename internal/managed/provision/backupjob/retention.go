@@ -40,7 +40,7 @@ func prune(ctx context.Context, st backupstore.Store, n model.Network, checked s
 			continue
 		}
 		// Owners attach a network again after a rollback, which can keep the key. An earlier backup may have what was lost.
-		if n.IsAttached() && m.CreatedAt.Before(n.CreatedAt) {
+		if n.IsAttached() && (m.CreatedAt.Before(n.CreatedAt) || m.CreatedAt.Before(n.Desired.LossAcceptedAt)) {
 			continue
 		}
 		growing := name == present && (n.Desired.Backup.Continuous || identity.SameKey(m.Service, n.Status.ServiceCertificate))

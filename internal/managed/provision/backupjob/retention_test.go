@@ -94,6 +94,19 @@ func TestBackupsOfAnEarlierAttachmentNeverExpire(t *testing.T) {
 	g.holds(earlier, last)
 }
 
+func TestBackupsFromBeforeAnAcceptedLossNeverExpire(t *testing.T) {
+	t.Parallel()
+	g := newRig(t, model.BackupPolicy{Every: time.Hour, Keep: 1})
+	earlier := g.backUp().Name
+	g.n.Desired.LossAcceptedAt = g.now.Add(time.Second)
+	g.backUp()
+	last := g.backUp().Name
+	g.n.Desired.Attached = &model.Attachment{}
+	g.n.Status.Conditions = []model.Condition{{Type: model.ConditionHistoryProven, Status: "True"}}
+	g.must(prune(t.Context(), g.st, g.n, last))
+	g.holds(earlier, last)
+}
+
 func TestRetentionWithoutAScheduleWaitsForACompleteContinuousBackup(t *testing.T) {
 	t.Parallel()
 	g := newRig(t, model.BackupPolicy{Keep: 1, Continuous: true})
