@@ -66,7 +66,7 @@ func (h *handler) notStarted(err error) error {
 	if !failures[client.StageOf(err)].check {
 		return err
 	}
-	err = command.Unverified(h.keepFork(err))
+	err = command.Unverified(h.explainRollback(h.keepFork(err)))
 	if _, unread := os.Stat(h.state); unread != nil {
 		return err
 	}
@@ -80,7 +80,20 @@ func (h *handler) explainRollback(err error) error {
 	if !ok || history.Kind != client.Rollback {
 		return err
 	}
-	return fmt.Errorf("%w. If they have restored a backup and you accept the loss, stop the proxy, and run: synod monitor accept --state %s", err, h.state)
+	return fmt.Errorf("%w. If they have restored a backup and you accept the loss, stop the proxy, and run this command. It tells you the number "+
+		"of lost transactions, which you confirm at the terminal or with --accept-loss: %s", err, h.accept)
+}
+
+// acceptCommand returns the command that moves the proxy's state on to a restored service.
+func (f *flags) acceptCommand() string {
+	line := "synod monitor accept --state " + hint.Quote(f.state) + " --url " + hint.Quote(f.urls[0])
+	if f.files.Policy != "" {
+		line += " --policy " + hint.Quote(f.files.Policy)
+	}
+	if f.files.ServiceCert != "" {
+		line += " --service-cert " + hint.Quote(f.files.ServiceCert)
+	}
+	return line
 }
 
 // keepFork saves the proof of a fork, and adds its place to the error.

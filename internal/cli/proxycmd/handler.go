@@ -38,6 +38,7 @@ type handler struct {
 	service *client.Service
 	at      net.Addr
 	state   string // name of the file
+	accept  string // see acceptCommand
 	// starting is why service is not set yet, or nil.
 	starting atomic.Pointer[error]
 

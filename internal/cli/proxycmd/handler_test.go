@@ -127,10 +127,11 @@ func TestForkIsSavedAndReportedOnce(t *testing.T) {
 func TestOnlyARollbackNamesTheCommandThatAcceptsIt(t *testing.T) {
 	t.Parallel()
 	h := detached(t, io.Discard)
+	h.accept = (&flags{state: "state.json", urls: []string{"https://node.example:8000"}, files: &command.Trust{Policy: "my trust.json"}}).acceptCommand()
 	for kind, want := range map[client.HistoryKind]bool{client.Rollback: true, client.Fork: false, client.BadProof: false} {
 		w := httptest.NewRecorder()
 		h.fail(w, &client.HistoryError{Kind: kind, Known: &receipt.SignedRoot{}, Seen: &receipt.SignedRoot{}})
-		if strings.Contains(w.Body.String(), "synod monitor accept --state "+h.state) != want {
+		if strings.Contains(w.Body.String(), "synod monitor accept --state state.json --url https://node.example:8000 --policy 'my trust.json'") != want {
 			t.Errorf("%s: got %s", kind, w.Body)
 		}
 	}

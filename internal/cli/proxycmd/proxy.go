@@ -112,7 +112,7 @@ func (f *flags) run(ctx context.Context, env *command.Env, p *command.Printer) e
 	if err != nil {
 		return err
 	}
-	h := &handler{env: env, at: listener.Addr(), state: f.state}
+	h := &handler{env: env, at: listener.Addr(), state: f.state, accept: f.acceptCommand()}
 	opts = append(opts, client.WithNodes(f.urls[1:]...), client.WithCallTimeout(f.timeout), client.WithLogger(command.Warnings(env)))
 	connect := func(ctx context.Context) (*client.Service, error) {
 		return client.Connect(ctx, f.urls[0], append(opts, credentials...)...)
