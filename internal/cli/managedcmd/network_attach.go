@@ -68,6 +68,10 @@ synod network delete forgets the service, which runs on.`,
 		if err != nil {
 			return err
 		}
+		degraded := net.Properties.condition(model.ConditionDegraded)
+		if degraded.Status == "True" {
+			command.Warn(env, "%s", degraded.Message)
+		}
 		return p.Line(net, "%s: attached; nodes: %s", net.Name, healthyOf(net.Properties.healthyNodes(), net.Properties.NodeCount))
 	}
 	return c

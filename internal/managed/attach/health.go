@@ -80,7 +80,7 @@ func (s *sighting) health(status *model.Status, isProven bool, outage time.Durat
 			{Type: model.ConditionQuorumAtRisk, Status: "Unknown", Reason: model.ReasonNotSeen},
 			{
 				Type: model.ConditionDegraded, Status: "True", Reason: "PrimaryUnreachable",
-				Message: "this server cannot reach the primary, so it learns neither of lost nodes nor of votes. If the primary runs on this machine, attach the network again with its address as a further --url",
+				Message: "this server cannot reach the primary, so it learns neither of lost nodes nor of votes. It does not look for nodes on its own machine. If nodes run there, attach the network again, with one --url for each of them",
 			},
 		}
 	case spare < 0:

@@ -62,6 +62,9 @@ func TestHealthSaysWhatIsTrueNow(t *testing.T) {
 		var got []string
 		for _, condition := range seen.health(&f.net.Status, !c.unproven, time.Minute) {
 			got = append(got, condition.Reason)
+			if condition.Reason == "PrimaryUnreachable" && !strings.Contains(condition.Message, "one --url for each") {
+				t.Errorf("%s: got %q, want the remedy for nodes on one machine", name, condition.Message)
+			}
 		}
 		if strings.Join(got, " ") != c.want {
 			t.Errorf("%s: got %q, want %q", name, got, c.want)
