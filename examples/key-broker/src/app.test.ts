@@ -123,7 +123,9 @@ describe('a release', () => {
     refused(get('text'), 'token')
     refused(app.get(`/kbs/v0/resource/${SECRET}`), 'token')
     app.clock.advance('6m')
-    refused(get(token), 'token', 'its age is 360 seconds')
+    refused(get(token), 'token', 'seconds, and the limit is 300')
+    app.clock.advance('54m')
+    refused(get(token), 'token', 'its age is 36') // 3600, and the seconds that this test has taken
   })
 })
 
