@@ -322,6 +322,16 @@ func ServiceKey(certificate string) string {
 	return identity.ServiceKID(cert.PublicKey)
 }
 
+// Lineage returns the keys of all services in the network's history, also of those from which it was restored.
+// A missing certificate gives "", so the list is never empty, and a caller cannot take it for an unknown network's.
+func (s Status) Lineage() []string {
+	keys := append([]string{ServiceKey(s.ServiceCertificate)}, s.Inherited...)
+	for _, previous := range s.PreviousIdentities {
+		keys = append(keys, ServiceKey(previous.Certificate))
+	}
+	return keys
+}
+
 // OwnServices returns the keys of the services that the network has run itself. A restored network
 // also knows those of its source, but their later data is not its own.
 func (s Status) OwnServices() []string {

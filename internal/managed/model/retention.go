@@ -51,9 +51,7 @@ func (r Retention) Needed() uint64 {
 // HasHad reports whether the service with a key is the network's present one, or one before it. That includes the
 // services from which it was restored.
 func (s Status) HasHad(service string) bool {
-	isIt := func(previous Identity) bool { return ServiceKey(previous.Certificate) == service }
-	isPresent := service == ServiceKey(s.ServiceCertificate)
-	return service != "" && (isPresent || slices.Contains(s.Inherited, service) || slices.ContainsFunc(s.PreviousIdentities, isIt))
+	return service != "" && slices.Contains(s.Lineage(), service)
 }
 
 // SharedUpTo returns up to which entry the ledger of the service with a key is part of the network's present ledger. After

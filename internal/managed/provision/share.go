@@ -108,7 +108,7 @@ func (w *worker) checkRecovery(ctx context.Context, c *client.Client, rel string
 	}
 	seen := func(string) (*recovery.Seen, error) { return &recovery.Seen{Baseline: baseline}, nil }
 	verdict, err := signing.Judge(nil, offer, signing.Facts{
-		Known:   recovery.Known{Key: w.lostKey(offer), Lineage: w.lineage(), Hardware: true},
+		Known:   recovery.Known{Key: w.lostKey(offer), Lineage: w.net.Status.Lineage(), Hardware: true},
 		State:   signing.State{Seen: seen},
 		Options: evidence.Options{Policy: new(evidence.Policy).Admitted(policy), Roots: w.m.o.Roots},
 	})
@@ -130,15 +130,6 @@ func (w *worker) lostKey(offer *recovery.Offer) string {
 		}
 	}
 	return keyOf(w.net.Status.ServiceCertificate)
-}
-
-// lineage returns the keys that the network has had, and those of the ledger from which it was restored.
-func (w *worker) lineage() []string {
-	keys := append([]string{keyOf(w.net.Status.ServiceCertificate)}, w.net.Status.Inherited...)
-	for _, previous := range w.net.Status.PreviousIdentities {
-		keys = append(keys, keyOf(previous.Certificate))
-	}
-	return keys
 }
 
 // keyOf returns the name of a certificate's key. No statement has that of an invalid one.

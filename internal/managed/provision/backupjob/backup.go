@@ -193,7 +193,7 @@ func (r *Runner) describeBackup(n model.Network) backup.About {
 	return backup.About{
 		Network: n.ID.ResourceID(), Service: n.Status.ServiceCertificate, Release: n.Status.Release, LedgerType: n.Desired.LedgerType(), Now: r.o.Now(),
 		AfterReboot:  n.Desired.AfterReboot,
-		Verification: trusting(keysOf(n)),
+		Verification: trusting(n.Status.Lineage()),
 	}
 }
 

@@ -119,7 +119,7 @@ func TestContinuousBackupGoesOnOnlyThroughRecoveriesThatKeepIt(t *testing.T) {
 	has(first, 6, signer)
 	has(second, 9, status.ServiceCertificate)
 
-	status.Inherited = keysOf(g.n) // a copy on another server
+	status.Inherited = g.n.Status.Lineage() // a copy on another server
 	g.nextService()
 	g.must(round("1-2a", "3-4a", "5-6b", "7-8b", "9-9b"))
 	g.holds(first, second, ownName())

@@ -148,7 +148,7 @@ func sharedByKey(n, other model.Network, key string) uint64 {
 
 // sharedUpTo returns the last entry that the ledgers of two networks both have.
 func sharedUpTo(n, other model.Network) (shared uint64) {
-	for _, key := range keysOf(other) {
+	for _, key := range other.Status.Lineage() {
 		if n.Status.HasHad(key) {
 			shared = max(shared, min(n.Status.SharedUpTo(key), other.Status.SharedUpTo(key)))
 		}

@@ -152,7 +152,7 @@ func (r *Runner) describeDisks(ctx context.Context, n model.Network, disks *node
 	about := r.describeBackup(n)
 	if !isOpen(n) || n.Status.HasFoundDisks() { // the status does not name the service that has signed
 		about.Service = cmp.Or(nodefiles.OpenService(ctx, disks.Furthest), about.Service)
-		about.Verification = trusting(append(keysOf(n), model.ServiceKey(about.Service)))
+		about.Verification = trusting(append(n.Status.Lineage(), model.ServiceKey(about.Service)))
 	}
 	if about.Service == "" { // no service was ever open on these disks
 		about.Verification.WithoutKey = true

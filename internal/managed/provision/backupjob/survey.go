@@ -159,7 +159,7 @@ func (v *surveyor) run(ctx context.Context, shown []model.BackupRecord) (err err
 	if err != nil {
 		return err
 	}
-	v.continuous.Verification = new(trusting(keysOf(v.n)))
+	v.continuous.Verification = new(trusting(v.n.Status.Lineage()))
 	v.checkOlder(ctx) // first, because it may mark the newest backup too
 	if err := v.findWhole(ctx); err != nil {
 		return err
@@ -213,7 +213,7 @@ func (v *surveyor) compareWithBase(ctx context.Context, m *backup.Manifest) {
 	}
 	v.compared, v.whole.Verification = m, nil
 	if base := v.r.loadBase(ctx, v.n.ID, v.st); base == nil || !sameFiles(m, base.Manifest) {
-		v.whole.Verification = new(trusting(keysOf(v.n)))
+		v.whole.Verification = new(trusting(v.n.Status.Lineage()))
 	}
 }
 

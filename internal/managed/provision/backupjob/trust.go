@@ -17,15 +17,6 @@ import (
 // The server verifies a backup with the keys in its own records of networks. Whoever writes to the store chooses the
 // manifest, but the user has chosen the name. So the name decides whose keys these are, wherever it can.
 
-// keysOf returns the keys of all services in a network's history. During a recovery, an earlier one has signed its files.
-func keysOf(n model.Network) []string {
-	keys := append([]string{model.ServiceKey(n.Status.ServiceCertificate)}, n.Status.Inherited...)
-	for _, previous := range n.Status.PreviousIdentities {
-		keys = append(keys, model.ServiceKey(previous.Certificate))
-	}
-	return keys
-}
-
 // trusting returns the options that accept only these keys. Without a valid key, they accept no backup.
 func trusting(keys []string) backup.Options {
 	o := backup.Options{Sparse: true}
@@ -84,7 +75,7 @@ func (r *Runner) keysByName(ctx context.Context, networks []model.Network, st ba
 		}
 		if name.Key != "" {
 			if slices.ContainsFunc(n.Status.OwnServices(), func(key string) bool { return strings.HasPrefix(key, name.Key) }) {
-				keys = append(keys, keysOf(n)...)
+				keys = append(keys, n.Status.Lineage()...)
 			}
 			continue
 		}
@@ -94,7 +85,7 @@ func (r *Runner) keysByName(ctx context.Context, networks []model.Network, st ba
 		}
 		b, found := made[from.Share]
 		if found {
-			return keysOf(n), lastOf(b), nil
+			return n.Status.Lineage(), lastOf(b), nil
 		}
 	}
 	return keys, last, nil
@@ -109,13 +100,13 @@ func keysByManifest(networks []model.Network, m *backup.Manifest) []string {
 	for _, n := range networks {
 		own := slices.Contains(n.Status.OwnServices(), service)
 		// A restore may have taken a key from this very backup. It counts once the restored service has been opened.
-		if own || (isOpen(n) && slices.Contains(keysOf(n), service)) {
-			withService = append(withService, keysOf(n)...)
+		if own || (isOpen(n) && slices.Contains(n.Status.Lineage(), service)) {
+			withService = append(withService, n.Status.Lineage()...)
 		}
 		if !strings.EqualFold(n.ID.Name, name.Network) {
 			ranHere = ranHere || own
 		} else if n.Status.ServiceCertificate != "" && !name.Began.Before(n.CreatedAt.Truncate(time.Second)) {
-			withName = append(withName, keysOf(n)...)
+			withName = append(withName, n.Status.Lineage()...)
 		}
 	}
 	if ranHere && len(withName) > 0 {

@@ -83,7 +83,7 @@ func TestManifestCannotChooseTheKeysOfAnotherNetwork(t *testing.T) {
 	shop := model.Network{ID: model.NetworkID{Name: "shop"}, Status: model.Status{ServiceCertificate: g.newService()}}
 	m := g.backUp()
 	m.Service = shop.Status.ServiceCertificate
-	if got := keysByManifest([]model.Network{shop, g.n}, m); len(got) != 1 || got[0] != keysOf(g.n)[0] {
+	if got := keysByManifest([]model.Network{shop, g.n}, m); len(got) != 1 || got[0] != g.n.Status.Lineage()[0] {
 		t.Errorf("got %q, want the key of the network in the backup's name", got)
 	}
 }
