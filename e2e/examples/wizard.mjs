@@ -5,6 +5,7 @@ import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { hands } from '../portal/apps.mjs'
 import { launch } from '../portal/browser.mjs'
 import { choosePassphrase } from '../portal/passphrase.mjs'
 import { person } from '../portal/person.mjs'
@@ -62,6 +63,26 @@ async function openApplication(text, within = checklist) {
 
 const read = async url => (await alice.context.request.get(url)).json()
 const users = async at => (await read(`${at}/gov/service/users?api-version=2024-07-01`)).value
+
+// admitConsoleKey creates a user's key in the console, and proposes that user with this data.
+async function admitConsoleKey(user_data) {
+  await alice.go('Console')
+  await button('Add a user’s key').click()
+  await button('Create key', dialog).click()
+  const [file] = await Promise.all([page.waitForEvent('download'), button('Download certificate').click()])
+  const action = { name: 'set_user', args: { cert: readFileSync(await file.path(), 'utf8'), user_data } }
+  await page.goto(new URL('proposals/new?action=json', page.url()).href)
+  await page.getByRole('main').getByRole('textbox').fill(JSON.stringify(action))
+  await alice.sees('developer, valid until') // the end of the preview, which moves the button
+  await pass('Propose')
+  await page.waitForURL(/\/proposals\/[0-9a-f]{64}/)
+}
+
+// consoleWorks sends the requests as the console offers them.
+async function consoleWorks(...endpoints) {
+  await alice.go('Console')
+  for (const endpoint of endpoints) await hands(alice).call(endpoint, {}, '200 OK')
+}
 
 // takePart makes the founder a real bank, which submits a file.
 async function takePart() {
@@ -121,6 +142,9 @@ async function sharedRisk() {
   await pass('Remove sample data')
   await heading('Sample data').waitFor({ state: 'detached' })
   assert.equal((await users(at)).length, 1) // the real bank stays
+  await admitConsoleKey({ name: 'Console bank', role: 'bank' })
+  await consoleWorks('GET /', 'POST /overview')
+  await alice.kept('console-shared-risk')
   await reviewExample(alice, { dir })
 }
 
@@ -172,6 +196,9 @@ async function fourEyes() {
   await page.goto(origin + admission)
   for (const text of ['Add user Sample Cy', 'What changed']) await alice.sees(text)
   await alice.isBrief('accepted sample of four-eyes')
+  await admitConsoleKey({ organisation: 'Alpha', role: 'requester' })
+  bob('proposal', 'vote', page.url().split('/').pop())
+  await consoleWorks('GET /', 'GET /policies', 'POST /list')
 }
 
 // registry loses its connection after the first entry.
@@ -195,6 +222,7 @@ async function registry() {
   await pass('Remove sample data')
   await button('Add sample data').waitFor()
   assert.deepEqual((await read(`${app}rules`)).issuers, [])
+  await consoleWorks('GET /', 'GET /rules', 'GET /log')
 }
 
 try {
