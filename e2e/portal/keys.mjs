@@ -6,7 +6,7 @@ const both = ['--as', 'alice', '--as', 'bob']
 
 // found returns a function that runs members' commands.
 function found() {
-  for (const name of ['alice', 'bob']) synod('member', 'keygen', '--name', name)
+  for (const name of ['alice', 'bob', 'cy']) synod('member', 'keygen', '--name', name)
   for (const name of ['ann', 'ann2']) synod('user', 'keygen', '--name', name)
   const founder = name => ['--members', `{certificate:${name}_cert.pem,encryption-key:${name}_enc_pubk.pem,identifier:${name}}`]
   manage('network', 'create', 'bank', '--node-count', '1', '--app-type', 'customImage', ...founder('alice'), ...founder('bob'))
@@ -26,8 +26,9 @@ await story(async () => {
   const alice = await owner('alice')
   // Each proposal makes the node delete the decided ones, which the page may just have listed as open.
   alice.expected.push(/status of 404 .*\/gov\/members\/proposals\/[0-9a-f]{64}/)
-  const pass = async () => {
+  const pass = async toProposal => {
     await alice.sign('Propose and accept')
+    await toProposal?.()
     await alice.page.waitForURL(/proposals\/[0-9a-f]{64}/)
     member('proposal', 'vote', alice.page.url().split('/').pop(), '--as', 'bob')
   }
@@ -58,4 +59,15 @@ await story(async () => {
   await alice.button('Propose removal', alice.row('Ann')).click()
   await pass()
   assert.deepEqual(users(), [])
+
+  // The removal of a member also ends what its key could do as a user.
+  member('member', 'add', 'cy_cert.pem', ...both)
+  member('user', 'add', 'cy_cert.pem', ...both)
+  member('member', 'activate', '--as', 'cy')
+  assert.equal(users().length, 1)
+  await alice.go('Members')
+  await alice.button('Propose removal', alice.row(/^cy/)).click()
+  await pass(() => alice.review())
+  assert.deepEqual(users(), [])
+  assert.throws(() => member('proposal', 'create', '--action', 'trigger_snapshot', '--as', 'cy'), /InvalidAuthenticationInfo/)
 })
