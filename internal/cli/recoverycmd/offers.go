@@ -47,7 +47,8 @@ type seatOffer struct {
 	Earlier bool       `json:"earlier_key,omitempty"`
 	Longest bool       `json:"longest,omitempty"`
 
-	ledger seats.Ledger
+	ledger  seats.Ledger
+	winsTie bool
 }
 
 // offerSurvey compares the offers of the hosts with one recovery.
@@ -97,11 +98,24 @@ func (s *offerSurvey) rows(ctx context.Context) []seatOffer {
 		})
 	}
 	asking.Wait()
-	longest := slices.MaxFunc(rows, func(a, b seatOffer) int { return a.compare(b) })
+	markLongest(rows)
+	return rows
+}
+
+// markLongest also marks which of several equal offers the keepers take: that with the lowest key. A member who
+// approved another one would split the votes.
+func markLongest(rows []seatOffer) {
+	longest := slices.MaxFunc(rows, seatOffer.compare)
+	var equal []*seatOffer
 	for i := range rows {
 		rows[i].Longest = rows[i].isOffer() && rows[i].compare(longest) == 0
+		if rows[i].Longest {
+			equal = append(equal, &rows[i])
+		}
 	}
-	return rows
+	if len(equal) > 1 {
+		slices.MinFunc(equal, func(a, b *seatOffer) int { return cmp.Compare(a.Key, b.Key) }).winsTie = true
+	}
 }
 
 func (s *offerSurvey) rowOf(ctx context.Context, seat seats.Seat) seatOffer {
@@ -173,6 +187,9 @@ func (o seatOffer) cells() []string {
 	}
 	if o.Longest {
 		status += ", longest"
+	}
+	if o.winsTie {
+		status += ", keepers' choice"
 	}
 	return []string{printable.OneLine(fmt.Sprintf("%.32s", o.Seat)), printable.OneLine(cmp.Or(o.URL, "-")), last, printable.OneLine(status)}
 }
