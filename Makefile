@@ -220,11 +220,11 @@ unit-portal: portal
 # The real binaries, judged by CCF's own Python package, Azure's SDKs and Chromium.
 e2e: PACKAGES = ./e2e/...
 e2e: needs build clients setup ledger-sdks keycloak $(E2E_DEPS)
-	$(call test,check) -tags e2e -count=1 $(call except,./e2e/portal)
+	$(call test,check) -tags e2e -count=1 $(call except,./e2e/portal/...)
 
 # One test for two cores: open pages poll, so tests that slow each other down also need more CPU time.
 e2e-portal: needs build clients $(SAMPLE_DEPS)
-	$(call test,check) -tags e2e -count=1 -parallel $$((($(CORES) + 1) / 2)) ./e2e/portal
+	$(call test,check) -tags e2e -count=1 -parallel $$((($(CORES) + 1) / 2)) ./e2e/portal/...
 
 # Under the detector, all tests of whole nodes would take 14 minutes. The quick ones also join, replicate, retire and recover.
 race race-node: export GORACE = atexit_sleep_ms=0

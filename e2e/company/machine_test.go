@@ -45,16 +45,6 @@ func newMachine(t *testing.T, disk string) *machine {
 	return m
 }
 
-// plug connects the machine to a bridge. It gets no route to another network.
-func (m *machine) plug(bridge, address string) {
-	m.t.Helper()
-	harness.IP(m.t, "link add master %s up type veth peer name %s netns %s", bridge, bridge, m.Netns)
-	harness.IP(m.t, "-n %s address add %s/24 dev %s", m.Netns, address, bridge)
-	// An IPv6 address would appear some seconds later, and Chromium drops its requests when addresses change.
-	harness.IP(m.t, "-n %s link set %s addrgenmode none", m.Netns, bridge)
-	harness.IP(m.t, "-n %s link set %s up", m.Netns, bridge)
-}
-
 func (m *machine) path(name string) string { return filepath.Join(m.Disk, name) }
 
 func (m *machine) read(name string) string {

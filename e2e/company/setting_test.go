@@ -46,7 +46,7 @@ func newCompany(t *testing.T) *company {
 	c.host = c.addServer("host", hostAddress)
 	c.keycloak = c.addServer("keycloak", issuerAddress)
 	c.proxy = c.addServer("proxy", "10.0.1.3")
-	c.proxy.plug(office, proxyAddress)
+	c.proxy.Plug(t, office, proxyAddress)
 
 	c.issueCertificates()
 	c.startKeycloak()
@@ -61,7 +61,7 @@ func newCompany(t *testing.T) *company {
 // addServer adds a machine that can resolve the company's names.
 func (c *company) addServer(name, address string) *machine {
 	m := newMachine(c.t, filepath.Join(c.disks, name))
-	m.plug(servers, address)
+	m.Plug(c.t, servers, address)
 	m.write("hosts", harness.ReadText(c.t, "/etc/hosts")+"\n"+names)
 	m.profile += "mount --bind hosts /etc/hosts\n"
 	return m
@@ -71,7 +71,7 @@ func (c *company) addServer(name, address string) *machine {
 func (c *company) addPerson(name string) *machine {
 	c.people++
 	m := newMachine(c.t, filepath.Join(c.disks, name))
-	m.plug(office, fmt.Sprint("10.0.2.", 10+c.people))
+	m.Plug(c.t, office, fmt.Sprint("10.0.2.", 10+c.people))
 	m.profile += "export HTTPS_PROXY=http://" + proxyAddress + ":3128\n"
 	c.host.send(m, "company-ca.pem")
 	return m

@@ -56,12 +56,29 @@ func NewMachine(t testing.TB, netns, disk string) Machine {
 	return Machine{Netns: netns, Disk: disk}
 }
 
+// Plug connects the machine to a bridge. It gets no route to another network.
+func (m Machine) Plug(t testing.TB, bridge, address string) {
+	t.Helper()
+	IP(t, "link add master %s up type veth peer name %s netns %s", bridge, bridge, m.Netns)
+	IP(t, "-n %s address add %s/24 dev %s", m.Netns, address, bridge)
+	// An IPv6 address would appear some seconds later, and Chromium drops its requests when addresses change.
+	IP(t, "-n %s link set %s addrgenmode none", m.Netns, bridge)
+	IP(t, "-n %s link set %s up", m.Netns, bridge)
+}
+
+// Shell returns a command that runs one more argument as a script on the machine. Without --norc, bash reads
+// start-up files if its input is a socket, as it is under Node.js.
+func (m Machine) Shell() []string {
+	const enter = `mount --bind "$1" /run/home && mount -t tmpfs none "$2" && cd /run/home && exec bash --norc -euc "$3"`
+	return []string{"ip", "netns", "exec", m.Netns, "bash", "--norc", "-c", enter, "bash", m.Disk, filepath.Dir(m.Disk)}
+}
+
 // Try runs commands in the machine's home directory, /run/home, whose bin is on the path. Their mounts are their own.
 func (m Machine) Try(t testing.TB, script string) (output string, code int) {
 	t.Helper()
-	const enter = `mount --bind "$1" /run/home && mount -t tmpfs none "$2" && cd /run/home && exec bash -euc "$3"`
+	command := append(m.Shell(), script)
 	run := Runner{Timeout: machineTimeout, Env: []string{"HOME=/run/home", "PATH=/run/home/bin:" + os.Getenv("PATH")}}
-	return run.TryCombined(t, "ip", "netns", "exec", m.Netns, "bash", "-c", enter, "bash", m.Disk, filepath.Dir(m.Disk), script)
+	return run.TryCombined(t, command[0], command[1:]...)
 }
 
 // Signal sends a signal to all processes of the machine, and reports whether it has any.

@@ -22,11 +22,13 @@ const thrifty = [
   '--disable-smooth-scrolling',
 ]
 
+const installed = () => execFileSync(join(import.meta.dirname, '../../tools/browser'), { encoding: 'utf8' }).trim()
+
 // launch starts a browser. A measurement needs it asShipped.
-export async function launch({ asShipped = false, args = [] } = {}) {
+export async function launch({ asShipped = false, args = [], executablePath = installed() } = {}) {
   const quiet = ['--disable-gpu', '--disable-background-networking', '--disable-component-update', '--disable-sync', '--disable-dev-shm-usage']
   return chromium.launch({
-    executablePath: execFileSync(join(import.meta.dirname, '../../tools/browser'), { encoding: 'utf8' }).trim(),
+    executablePath,
     args: [...quiet, ...(asShipped ? [] : thrifty), ...args],
   })
 }

@@ -56,6 +56,7 @@ func TestCommandsShownInThePortalAreAccepted(t *testing.T) {
 		"proposal.json": `{"actions":[{"name":"trigger_snapshot"}]}`, "ballot.js": "export function vote() { return true }",
 		"keys.json": `{"keys":[]}`, "bank.json": `{"location":"local","properties":{}}`, "receipt.json": "{}", "report.json": "{}", "policy.json": "{}",
 		"trust.json": "{}", "keeper/keeper.json": "{}", "keeper.pem": string(certificate), "constitution.js": "export function resolve() {}",
+		"key.pem": string(certificate), "alice_host_cert.pem": string(certificate), "seen.json": "{}",
 	} {
 		if err := os.WriteFile(name, []byte(content), 0o600); err != nil {
 			t.Fatal(err)

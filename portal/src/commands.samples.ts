@@ -82,7 +82,12 @@ export const samples: { [K in keyof Shown]: Parameters<Shown[K]>[] } = {
   sign: [['P-256'], ['P-384']],
   convertKey: [[]],
   approveRecovery: [[url]],
-  approveOffer: [[url]],
+  importSeen: [[]],
+  listOffers: [[url]],
+  approveOffer: [
+    [url, 'seats', ['alice']],
+    [url, 'member', []],
+  ],
   setUpKeeper: [[url, 'operator']],
   setUpKeeperFromFile: [
     [url, 'operator'],

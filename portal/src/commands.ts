@@ -129,10 +129,15 @@ export const convertKey = () => command('openssl pkcs8 -topk8 -in key.pem -out m
 // Recoveries and keepers.
 
 export const approveRecovery = (url?: string) => command(`synod recovery approve ${signed(url)}`)
-export const approveOffer = (url?: string) =>
-  command(`synod recovery approve --as member0 --policy trust.json --url ${address(url)}`)
+export const importSeen = () => command('synod recovery import seen.json')
+export const listOffers = (url?: string) => command(`synod recovery offers --url ${address(url)}`)
 // Hosting says what vouches for a recovering node: its hardware, or on virtual nodes, whoever has started it.
 export type Hosting = 'hardware' | 'operator' | 'seats' | 'member'
+export function approveOffer(url: string | undefined, by: Hosting, seats: string[]) {
+  const files = by === 'seats' ? seats.map(seat => `${seat}_host_cert.pem`) : by === 'member' ? ['host_cert.pem'] : []
+  const hosts = files.map(file => ` --host ${quote(file)}`).join('')
+  return command(`synod recovery approve --as key.pem --policy trust.json --url ${address(url)}${hosts}`)
+}
 // The limit for virtual nodes is VirtualProofAge in internal/base/reboot.
 function keeperSetup(flags: string, url: string | undefined, by: Hosting) {
   const host = by === 'operator' ? ' --host operator' : by === 'member' ? ' --host host_cert.pem' : ''

@@ -1,8 +1,11 @@
 import { expect, test } from 'vitest'
 import type { Member, Network } from './api/portal'
 import { nextStep, type Recovering } from './screens/recovery/next_step'
+import { tasksAt } from './app/tasks'
+import { addressForOthers } from './network/kind'
 import { attention, cannotOpen, quorumLost, stateOf } from './network/state'
 import { networkTasks } from './screens/overview/tasks'
+import { dateTime } from './ui/format'
 import { canonical } from './network/votes'
 
 const since = '2026-05-01T12:00:00Z'
@@ -66,6 +69,28 @@ test('the to-do list tells a loss of nodes, and a wait for a recovery, once', ()
   ]
   expect(actions(n, 'vote')).toEqual(['Recovery', 'See the steps'])
   expect(actions(n, 'recovery')).toEqual(['See the steps'])
+})
+
+test('the side bar counts an outage where its task leads', () => {
+  const counts = (n: Network) => ['nodes', 'recovery'].map(at => tasksAt(n, at))
+  expect(counts(bank('QuorumLost'))).toEqual([0, 1])
+  const attached = { ...bank('NoAnswer'), attached: { hasFiles: true } }
+  attached.status.conditions!.length = 1
+  expect(counts(attached)).toEqual([0, 1])
+})
+
+test('a task shows a time as the rest of the page does', () => {
+  const n = bank('QuorumLost')
+  n.status.conditions![0]!.message = `since ${since}`
+  expect(attention(n)[0]!.text).toBe(`Not available: since ${dateTime(since)}`)
+})
+
+test('a command for another machine has no loopback address, if the network has another', () => {
+  const shown = (appUri: string, ...addresses: string[]) =>
+    addressForOthers({ attached: {}, status: { appUri, nodes: addresses.map(address => ({ address })) } } as Network)
+  expect(shown('https://127.0.0.1:8002', '[::1]:8000', '', '192.0.2.2:8000')).toBe('https://192.0.2.2:8000')
+  expect(shown('https://localhost.example', '192.0.2.2:8000')).toBe('https://localhost.example')
+  expect(shown('https://localhost:8000', '127.0.0.1:8000')).toBe('https://localhost:8000')
 })
 
 test('a foreign node is reported until it is gone and the keys that it knows are replaced', () => {

@@ -9,6 +9,6 @@ export const kinds: Record<string, string> = {
   state_digest: 'request to join',
   ack: 'joining',
   recovery_share: 'recovery share',
-  keeper: 'revocation of a keeper',
+  keeper: 'choice or revocation of a keeper',
   succession: 'approval of a recovery, or list of members',
 }

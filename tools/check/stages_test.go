@@ -35,6 +35,7 @@ func TestEachPackageIsInOnePartOfMakeCheck(t *testing.T) {
 	for _, p := range partsOfMakeCheck(t, "2") {
 		if strings.Contains(p.command, " e2e-portal ") {
 			runs["synod/e2e/portal"]++
+			runs["synod/e2e/portal/attached"]++
 		}
 		excepted := packagesOf(p.command, "EXCEPT")
 		for name := range packagesOf(p.command, "PACKAGES") {

@@ -9,22 +9,26 @@ import { arrive, people, votes } from './people.mjs'
 
 export const department = machine('dave')
 
-// handOver makes the keeper's file in the open dialog, and runs the dialog's command on a machine.
-export async function handOver(who, at, screen) {
+// makeFile makes the keeper's file in the open dialog. It returns a function that runs the dialog's command on a machine.
+export async function makeFile(who, at, screen) {
   await who.dialog.getByLabel('Your passphrase').fill(PASSPHRASE)
   const [download] = await Promise.all([who.page.waitForEvent('download'), who.button('Make keeper.pem').click()])
   await download.saveAs(at.path('keeper.pem'))
   await who.seen(screen)
   const text = await who.dialog.innerText()
-  await who.button('Done', who.dialog).click()
   const passphrase = text.match(/([0-9a-f]{4}-){5}[0-9a-f]{4}/)[0]
-  await at.run(`${text.match(/synod keeper setup .*/)[0]} --wait 2s --interval 1s`, { SYNOD_KEY_PASSPHRASE: passphrase })
+  return () => at.run(`${text.match(/synod keeper setup .*/)[0]} --wait 2s --interval 1s`, { SYNOD_KEY_PASSPHRASE: passphrase })
+}
+
+async function statusOfDave() {
+  const members = JSON.parse(await parties.bob.run(`synod member list --policy trust.json --url ${parties.bob.url} -o json`))
+  return members.find(m => JSON.stringify(m).includes('"Dave"')).status
 }
 
 export async function joins() {
   const { alice, bob } = people
   const [link] = await invite(alice, ['Dave'], 'Member')
-  const dave = await arrive('Dave', link)
+  const dave = await arrive('Dave', department, link)
   await dave.sees('could take a key that you create or unlock here')
   await dave.sees('You set up a keeper')
   await dave.seen('attached-invitation')
@@ -32,15 +36,25 @@ export async function joins() {
   await propose(alice, dave)
   await votes(bob)
 
-  // The dialog opens by itself. If he leaves it, the page keeps asking.
+  // The dialog opens by itself. If he leaves it, he has not joined, and the button for joining leads back to it.
   await dave.front(dave.dialog).getByText('so you need a keeper').waitFor()
-  await dave.button('Done', dave.dialog).click()
-  await dave.activated()
-  await dave.sees('the members would lack your vote and your share')
+  await dave.button('Close', dave.dialog).click()
+  await dave.sees('so you need a keeper first')
+  await dave.go('Members')
   await dave.shown('no-keeper')
-  await dave.button('Set up your keeper').click()
-  await handOver(dave, department, 'attached-keeper')
-  await dave.page.getByText('Dave has no keeper').waitFor({ state: 'detached' })
+  await dave.button('Join as Dave').click()
+  const setUp = await makeFile(dave, department, 'attached-keeper')
+
+  // A file that nobody has used is no keeper.
+  await dave.button('Close', dave.dialog).click()
+  await dave.sees('the keeper has not reported')
+  await dave.page.waitForResponse(/gov\/service\/keepers/)
+  await dave.shown('keeper-awaited')
+  assert.equal(await statusOfDave(), 'Accepted')
+  await setUp()
+  await dave.activated()
+  assert.equal(await statusOfDave(), 'Active')
+  assert.equal(await dave.page.getByText(/Dave has (no keeper|not joined)/).count(), 0)
 }
 
 // proposeApplication returns the ID of the proposal, for which nobody has voted yet.

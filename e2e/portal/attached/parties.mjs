@@ -1,4 +1,4 @@
-// The parties' machines: each is a home directory, in which it runs the commands of the chapter Seats.
+// The parties' machines: each is a network namespace with a home directory, in which it runs the commands of the chapter Seats.
 import { execFile, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { copyFileSync, existsSync, mkdirSync, openSync, readFileSync, writeFileSync } from 'node:fs'
@@ -6,9 +6,8 @@ import { delimiter, dirname, join } from 'node:path'
 import { promisify } from 'node:util'
 import { PASSPHRASE } from '../passphrase.mjs'
 
-const [binary, dir, firstPort] = process.argv.slice(2)
-let port = Number(firstPort)
-export const nextPort = () => port++
+const binary = process.argv[2]
+const machines = JSON.parse(process.argv[3])
 
 const children = new Set()
 
@@ -21,13 +20,15 @@ export async function stop(child, signal = 'SIGKILL') {
 export const stopAll = () => Promise.all([...children].map(child => stop(child)))
 
 export function machine(name) {
-  const path = (...parts) => join(dir, name, ...parts)
+  const { ip, disk, chromium, shell } = machines[name]
+  const [enter, ...args] = shell
+  const path = (...parts) => join(disk, ...parts)
   mkdirSync(path('tmp'), { recursive: true })
-  const env = { PATH: dirname(binary) + delimiter + process.env.PATH, HOME: path(), TMPDIR: path('tmp'), SYNOD_KEY_PASSPHRASE: PASSPHRASE }
-  const run = async (line, more) => (await promisify(execFile)('sh', ['-ec', line], { cwd: path(), env: { ...env, ...more } })).stdout
+  const env = { PATH: dirname(binary) + delimiter + process.env.PATH, HOME: '/run/home', TMPDIR: '/run/home/tmp', SYNOD_KEY_PASSPHRASE: PASSPHRASE }
+  const run = async (line, more) => (await promisify(execFile)(enter, [...args, line], { env: { ...env, ...more } })).stdout
   const log = () => (existsSync(path('log')) ? readFileSync(path('log'), 'utf8') : '')
   function start(line) {
-    const child = spawn('sh', ['-ec', `exec ${line}`], { cwd: path(), env, stdio: ['ignore', 'pipe', openSync(path('log'), 'a')] })
+    const child = spawn(enter, [...args, `exec ${line}`], { env, stdio: ['ignore', 'pipe', openSync(path('log'), 'a')] })
     children.add(child)
     child.on('exit', () => children.delete(child))
     child.stdout.resume()
@@ -45,13 +46,12 @@ export function machine(name) {
       })
     })
   }
-  return { name, path, run, log, start, serve }
+  return { name, ip, chromium, path, run, log, start, serve }
 }
 
 function party(name) {
-  const url = `https://127.0.0.1:${nextPort()}`
-  nextPort() // at which other nodes reach the party's
   const own = machine(name)
+  const url = `https://${own.ip}:8000`
   return { ...own, url, synod: args => own.run(`synod ${args} --as ${name} --policy trust.json --url ${url}`) }
 }
 
@@ -60,7 +60,7 @@ const all = Object.values(parties)
 export const urls = all.map(p => p.url)
 
 // Only the node of Alice serves ledger files.
-const filesAddress = `127.0.0.1:${nextPort()}`
+const filesAddress = '127.0.0.1:8002'
 export const filesUrl = `https://${filesAddress}`
 
 export function boot(p) {
@@ -72,7 +72,7 @@ export async function found() {
   const watch = { bind_address: filesAddress, enabled_operator_features: ['LedgerChunkRead'] }
   writeFileSync(parties.alice.path('watch.json'), JSON.stringify({ network: { rpc_interfaces: { watch_alice: watch } } }))
   for (const p of all) {
-    await p.run(`synod seat keygen --name ${p.name} --address ${new URL(p.url).host}`)
+    await p.run(`synod seat keygen --name ${p.name} --address ${p.ip}:8000`)
     for (const other of all.filter(o => o !== p)) copyFileSync(p.path(`${p.name}_party.json`), other.path(`${p.name}_party.json`))
   }
   all.forEach(boot)

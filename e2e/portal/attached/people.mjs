@@ -3,16 +3,22 @@ import assert from 'node:assert/strict'
 import { launch, shots } from '../browser.mjs'
 import { PASSPHRASE } from '../passphrase.mjs'
 import { person } from '../person.mjs'
+import { parties } from './parties.mjs'
 
-// Only the test's browser resolves this name.
+// Only the test's browsers resolve this name.
 export const host = 'portal.alice.test'
-export const browser = await launch({ args: [`--host-resolver-rules=MAP ${host} 127.0.0.1`] })
 export const people = {}
+
+const browsers = []
+export const closeBrowsers = () => Promise.all(browsers.map(browser => browser.close()))
 
 // On a busy machine, a portal that has just started can serve its pages before it has seen a node.
 export const BEFORE_FIRST_LOOK = /status of 503 .*\/node\/any\//
 
-export async function arrive(name, address) {
+// arrive starts a browser on somebody's machine.
+export async function arrive(name, at, address) {
+  const browser = await launch({ executablePath: at.chromium, args: [`--host-resolver-rules=MAP ${host} ${parties.alice.ip}`] })
+  browsers.push(browser)
   const who = await person(browser, new URL(address).origin, name)
   people[name] = who
   await who.open(address)
@@ -59,7 +65,7 @@ export function checkFaults() {
 
 // describe prints what everybody sees.
 export async function describe() {
-  for (const who of Object.values(people)) {
+  for (const who of Object.values(people).filter(p => !p.page.isClosed())) {
     const shown = await who.page.locator('main, [role=dialog]').allInnerTexts()
     console.error(who.name, who.page.url(), who.faults(), shown.join(' --- ').replace(/\s+/g, ' ').slice(0, 2000))
     if (shots) await who.page.screenshot({ path: `${shots}/failed-${who.name}.png` })

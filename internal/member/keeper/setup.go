@@ -156,7 +156,7 @@ func (s *setup) checkMember(ctx context.Context) error {
 		return report.Unverified(fmt.Errorf("the service lists a wrong certificate for member %s", name))
 	case tables.IsOperator(own.Data):
 		return fmt.Errorf("member %s is an operator, whose signature no trust file counts: the other members set keepers up", name)
-	case own.Status != string(tables.MemberActive):
+	case own.Status != string(tables.MemberActive) && s.plan.Key == nil: // a key in a browser may wait for its keeper before it joins
 		return hint.Add(fmt.Errorf("member %s is not active", name), "run synod member activate first")
 	case own.PublicEncryptionKey == "":
 		s.plan.EncryptionKey = nil

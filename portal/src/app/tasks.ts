@@ -14,6 +14,7 @@ export function isUrgent(n: Network | undefined, at: string): boolean {
   if (tasksAt(n, at) > 0) return true
   const running = n.operation?.kind
   if (at === 'recovery') return running === 'recover' || running === 'restore' || !!n.status.waiting || !!quorumLost(n)
+  if (at === 'nodes') return !!quorumLost(n)
   if (at === 'upgrades') return running === 'upgrade' || attention(n).some(a => a.kind === 'UpgradeAvailable')
   return false
 }

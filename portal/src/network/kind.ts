@@ -10,6 +10,14 @@ export const kindOf = (n: Network) => (n.attached ? 'Attached' : isLedger(n) ? `
 
 export const hasSeats = (n: Network) => !!n.status.nodes?.some(s => s.seat)
 
+const LOOPBACK = /^https:\/\/(localhost|127\.[\d.]+|\[::1\])(:|\/|$)/i
+
+// addressForOthers is for a command that runs on another machine. A server can be attached to a node on its own machine.
+export function addressForOthers(n: Network): string | undefined {
+  const published = n.attached ? (n.status.nodes ?? []).map(s => s.address && `https://${s.address}`) : []
+  return [n.status.appUri, ...published].find(url => url && !LOOPBACK.test(url)) ?? n.status.appUri
+}
+
 // lacks reports whether a network has no such page, because others run its nodes, or the portal has no server.
 export const lacks = (n: Network | undefined, page: string) =>
   !!n?.attached &&

@@ -141,6 +141,18 @@ const reasonWords = (reason = '') => reasons.get(reason) ?? spaced(reason).toLow
 // A message can have the command that helps. Here, a link does.
 const COMMAND = / \(synod [^()]+\)/
 
+// A message has its times in the form for programs.
+const TIME = /\d{4}-\d\d-\d\dT[\d:]{8}Z/g
+
+const messageOf = (c: Condition) => c.message?.replace(COMMAND, '').replace(TIME, at => dateTime(at))
+
+// placeOf returns the page on which to act. An attached network has nothing to do about an outage under Nodes.
+function placeOf(n: Network, c: Condition, place: [to: string, action: string]): [to: string, action: string] {
+  if (n.attached && c.type === 'Available') return ['recovery', 'Recovery']
+  if (c.type === 'Available' && quorumLost(n)) return ['recovery', 'Recover the network']
+  return lacks(n, place[0]) ? (instead[c.type] ?? ['nodes', 'Nodes']) : place
+}
+
 // attention lists problems and tasks, the most severe first.
 export function attention(n: Network): Attention[] {
   const out: Attention[] = []
@@ -164,11 +176,11 @@ export function attention(n: Network): Attention[] {
     if (c.type === 'Available' && ['ServiceOpening', 'ServiceRecovering'].includes(c.reason ?? '') && waits) continue // WaitingForMembers says the same
     if (recovering && c.type === 'SurvivesReboot') continue
     const [text, ...place] = words[c.type]!(c)
-    const [to, action] = lacks(n, place[0]) ? (instead[c.type] ?? ['nodes', 'Nodes']) : place
+    const [to, action] = placeOf(n, c, place)
     out.push({
       kind: c.type,
       tone,
-      text: [text, c.message?.replace(COMMAND, '') || reasonWords(c.reason)].filter(Boolean).join(': '),
+      text: [text, messageOf(c) || reasonWords(c.reason)].filter(Boolean).join(': '),
       to: `${at}/${to}`,
       action,
     })

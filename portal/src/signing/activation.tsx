@@ -11,6 +11,7 @@ import { ComparisonView, Refusal } from '../trust/comparison'
 import { useDerived } from '../ui/derived'
 import { Button, Name, Notice, plain } from '../ui/ui'
 import { activateKey, consentFor, endConsent } from './activate'
+import { useAwaitsKeeper } from './keeper_first'
 import { keepAnchor } from './message'
 
 // Activation activates the keys that were created here for this network, as soon as they are members.
@@ -25,7 +26,9 @@ function OfMember({ n, id, last }: { n: PageProps['n']; id: string; last: boolea
   const network = n.name
   const { held, members } = useMembers(network)
   const key = held.find(k => k.memberId === id)
-  const status = members.find(m => m.memberId === id)?.status
+  const member = members.find(m => m.memberId === id)
+  const status = member?.status
+  const awaitsKeeper = useAwaitsKeeper(n, member)
   const locked = useLocked(key)
   const [path] = useLocation()
   const [doneAt, setDoneAt] = useState('') // the page that shows the success
@@ -39,11 +42,11 @@ function OfMember({ n, id, last }: { n: PageProps['n']; id: string; last: boolea
     },
   })
   useEffect(() => {
-    if (key && !locked && isIdle && status === 'Accepted') mutate(key)
+    if (key && !locked && isIdle && status === 'Accepted' && !awaitsKeeper) mutate(key)
     if (status === 'Active') void navigator.locks.request('activation', () => endConsent(network, id))
-  }, [key, locked, isIdle, status, mutate, network, id])
+  }, [key, locked, isIdle, status, awaitsKeeper, mutate, network, id])
   if (doneAt && doneAt !== path) setDoneAt('')
-  if (!key) return null
+  if (!key || awaitsKeeper) return null // KeeperStep says what is missing
   const name = plain(key.label)
   if (locked && status === 'Accepted') return <WaitsForKey held={key}>Unlock it to join.</WaitsForKey>
   if (error && status !== 'Active')

@@ -154,7 +154,9 @@ export function Invite({ hash, onDone }: { hash: string; onDone: () => void }) {
                 <div className="body">
                   {i.replaces
                     ? 'The members vote. The new key then takes the place of the old one, which can no longer vote or sign in.'
-                    : 'The members vote to add you. A key that you create here then joins by itself: it signs that you accept the network’s rules and nodes.'}
+                    : i.attached
+                      ? 'The members vote to add you.'
+                      : 'The members vote to add you. A key that you create here then joins by itself: it signs that you accept the network’s rules and nodes.'}
                 </div>
               </li>
               {i.attached && (
@@ -163,6 +165,8 @@ export function Invite({ hash, onDone }: { hash: string; onDone: () => void }) {
                   <div className="body">
                     You set up a keeper: a small program on a machine that is always on. It approves recoveries for you,
                     which a browser cannot do in this network.
+                    {!i.replaces &&
+                      ' When the keeper has reported, a key that you create here joins by itself: it signs that you accept the network’s rules and nodes.'}
                   </div>
                 </li>
               )}

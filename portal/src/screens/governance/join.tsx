@@ -3,18 +3,21 @@ import { useMutation } from '@tanstack/react-query'
 import { useState } from 'react'
 import { queries } from '../../api/live'
 import type * as api from '../../api/portal'
+import type { Pin } from '../../crypto/db'
 import { activate, askState } from '../../intents'
 import { useUnlock } from '../../lock/unlock'
 import { memberName, useMembers } from '../../network/members'
 import { acknowledge, stateDigestOf } from '../../signing/activate'
 import { SignDialog } from '../../signing/dialog'
+import { useAwaitsKeeper } from '../../signing/keeper_first'
 import { keepAnchor, toSign } from '../../signing/message'
 import { Button, Dialog, ProblemView, plain } from '../../ui/ui'
+import { SetUpKeeper } from '../recovery/keeper_setup'
 import { useActivationCheck } from './activation_check'
 
 interface Props {
   n: api.Network
-  service?: string // the pinned key
+  pin?: Pin
   member: api.Member
   onClose: () => void
   onDone: () => void
@@ -22,16 +25,17 @@ interface Props {
 
 const MEANING = 'By joining, you accept the network’s present rules and nodes. You can then vote.'
 
-export function JoinDialog({ n, service, member, onClose, onDone }: Props) {
+export function JoinDialog({ n, pin, member, onClose, onDone }: Props) {
   const key = useMembers(n.name).held.find(k => k.memberId === member.memberId)
   const check = useActivationCheck(n.name, member, key)
+  const awaitsKeeper = useAwaitsKeeper(n, member)
   const unlocking = useUnlock(key)
   const [elsewhere, setElsewhere] = useState(false)
   const [digest, setDigest] = useState('')
   const { mutate, isPending, error } = useMutation({
     mutationFn: async () => {
       await unlocking.open()
-      await navigator.locks.request('activation', () => acknowledge(n.name, key!, service!))
+      await navigator.locks.request('activation', () => acknowledge(n.name, key!, pin!.key))
     },
     onSuccess: () => {
       void keepAnchor(n.name).catch(() => undefined) // the member is active all the same
@@ -39,6 +43,7 @@ export function JoinDialog({ n, service, member, onClose, onDone }: Props) {
       onDone()
     },
   })
+  if (key && awaitsKeeper) return <SetUpKeeper n={n} pin={pin} own={key} onClose={onClose} />
   const title = `Join as ${plain(memberName(member, member.memberId))}`
   if (!key || elsewhere || digest)
     return (

@@ -41,6 +41,12 @@ const recoveryRoles: Record<string, string> = {
   NonParticipant: 'No share',
 }
 
+function recoveryOf(m: api.Member) {
+  if (!m.publicEncryptionKey) return 'No share'
+  if (m.status !== 'Active') return 'After joining'
+  return recoveryRoles[m.recoveryRole ?? 'Participant'] ?? m.recoveryRole
+}
+
 export function Members({ n, trust }: PageProps) {
   const { held, members, loaded, loading, error, retry } = useMembers(n.name)
   const [acting, setActing] = useState<api.Member>()
@@ -151,15 +157,12 @@ export function Members({ n, trust }: PageProps) {
                   m.status === 'Active'
                     ? ['healthy', 'Active']
                     : ['working', m.status === 'Accepted' ? 'Has not joined yet' : m.status],
-                width: 170,
+                width: 195,
               },
               {
                 kind: 'text',
                 name: 'Recovery',
-                value: m =>
-                  m.publicEncryptionKey
-                    ? (recoveryRoles[m.recoveryRole ?? 'Participant'] ?? m.recoveryRole)
-                    : 'No share',
+                value: m => recoveryOf(m),
                 width: 120,
               },
               { kind: 'identifier', name: 'Member ID', value: m => m.memberId, width: 148, extra: true },
@@ -206,7 +209,7 @@ export function Members({ n, trust }: PageProps) {
         <JoinDialog
           key={trust.pin?.key}
           n={n}
-          service={trust.pin?.key}
+          pin={trust.pin}
           member={acting}
           onClose={() => setActing(undefined)}
           onDone={() => {

@@ -1,10 +1,9 @@
 // What the portal says in place of that which only hosts and members can do for an attached network.
 import { Link } from 'wouter'
-import * as commands from '../../commands'
-import { useTrustFileDownload } from '../../connect/trust_file'
 import { Crumb, type PageProps } from '../../network/page'
 import { outage } from '../../network/state'
-import { Cli, Notice, Panel, Title } from '../../ui/ui'
+import { Notice, Title } from '../../ui/ui'
+import { WithoutKeeper } from '../recovery/without_keeper'
 
 const Manual = () => <Link href="/docs/reference/managed-networks#attached-networks">Attached networks</Link>
 
@@ -29,7 +28,6 @@ export function NotOffered({ page, ...p }: PageProps & { page: string }) {
 
 // AttachedOutage replaces the steps of a recovery. Each host offers a ledger under its own key, and the page can compare none.
 export function AttachedOutage({ n, trust }: PageProps) {
-  const { button, warning } = useTrustFileDownload({ n, trust })
   return (
     <>
       <Title crumb={<Crumb n={n} />}>Recovery</Title>
@@ -39,14 +37,7 @@ export function AttachedOutage({ n, trust }: PageProps) {
         <Link href="/docs/operate/disaster-recovery#offers-of-seats">recovery</Link>, and the members’ keepers approve
         it. This page then follows by itself.
       </p>
-      <Panel title="If you have no keeper" actions={button}>
-        {warning}
-        <p className="prose">
-          Save your key file under <Link href="/keys">Keys</Link>, and the trust file. Pass the key file to{' '}
-          <code>--as</code>:
-        </p>
-        <Cli line={commands.approveOffer(n.status.appUri)} />
-      </Panel>
+      <WithoutKeeper n={n} trust={trust} />
     </>
   )
 }

@@ -45,17 +45,9 @@ export function networkTasks(n: api.Network, own: Line[]): Line[] {
     const text = `${kindWords(n.operation.kind)} is running.`
     lines.push({ tone: 'working', text, to: `/operations/${n.operation.id}`, action: 'See the steps' })
   }
-  if (n.attached)
-    return lines.map(line =>
-      line.kind === 'Available' ? { ...line, to: `/networks/${n.name}/recovery`, action: 'Recovery' } : line,
-    )
-  if (!quorumLost(n)) return lines
-  const lost = {
-    text: 'Too few nodes are left. Writes fail until enough return, or until you recover the network.',
-    to: `/networks/${n.name}/recovery`,
-    action: 'Recover the network',
-  }
-  return lines.map(line => (line.kind === 'Available' ? { ...line, ...lost } : line))
+  if (n.attached || !quorumLost(n)) return lines
+  const text = 'Too few nodes are left. Writes fail until enough return, or until you recover the network.'
+  return lines.map(line => (line.kind === 'Available' ? { ...line, text } : line))
 }
 
 const keyTasks = (held: Held[]): Line[] =>

@@ -8,11 +8,13 @@ import { unbase64 } from '../../crypto/bytes'
 import type { Pin } from '../../crypto/db'
 import type { KeeperFile } from '../../crypto/keeper_file'
 import type { Held } from '../../crypto/keys'
-import { hasSeats } from '../../network/kind'
+import { addressForOthers, hasSeats } from '../../network/kind'
+import { useMembers } from '../../network/members'
 import { handOverKeeper } from '../../signing/keeper'
+import { useAwaitsKeeper } from '../../signing/keeper_first'
 import { OwnPortal } from '../../signing/own_portal'
 import { ProblemView } from '../../ui/states'
-import { Button, Cli, Dialog, Field, Name, download } from '../../ui/ui'
+import { Button, Cli, Dialog, Field, Name, Notice, download } from '../../ui/ui'
 
 interface Props {
   n: api.Network
@@ -21,15 +23,19 @@ interface Props {
   onClose: () => void
 }
 
-function hostingOf(n: api.Network): commands.Hosting {
+export function hostingOf(n: api.Network, pin?: Pin): commands.Hosting {
+  if ((pin?.lastState?.anchor ?? pin?.anchor)?.hardware) return 'hardware'
   if (!n.attached) return 'operator'
   return hasSeats(n) ? 'seats' : 'member'
 }
 
 export function SetUpKeeper({ n, pin, own, onClose }: Props) {
-  const hardware = !!(pin?.lastState?.anchor ?? pin?.anchor)?.hardware
-  const hosting = hardware ? 'hardware' : hostingOf(n)
-  const setUp = (own ? commands.setUpKeeperFromFile : commands.setUpKeeper)(n.status.appUri, hosting)
+  const hosting = hostingOf(n, pin)
+  const hardware = hosting === 'hardware'
+  const setUp = (own ? commands.setUpKeeperFromFile : commands.setUpKeeper)(addressForOthers(n), hosting)
+  const member = useMembers(n.name).members.find(m => m.memberId === own?.memberId)
+  const awaited = useAwaitsKeeper(n, member)
+  const [wasAwaited] = useState(awaited)
   return (
     <Dialog title="Set up a keeper" open onClose={onClose}>
       {n.attached && own && (
@@ -77,9 +83,16 @@ export function SetUpKeeper({ n, pin, own, onClose }: Props) {
       <p className="prose">
         To start it with the machine, <Link href="/docs/start/install#run-a-keeper">use systemd or a container</Link>.
       </p>
+      {wasAwaited && (
+        <Notice tone={awaited ? 'info' : 'healthy'}>
+          {awaited
+            ? 'You can join only when the keeper has reported to the service. You may close this dialog meanwhile.'
+            : 'The keeper has reported to the service.'}
+        </Notice>
+      )}
       <div className="row end">
-        <Button kind="primary" onPress={onClose}>
-          Done
+        <Button kind={awaited ? undefined : 'primary'} onPress={onClose}>
+          {awaited ? 'Close' : 'Done'}
         </Button>
       </div>
     </Dialog>

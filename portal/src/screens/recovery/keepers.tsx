@@ -5,6 +5,7 @@ import { queries } from '../../api/live'
 import type * as api from '../../api/portal'
 import * as commands from '../../commands'
 import type { Held } from '../../crypto/keys'
+import { addressForOthers } from '../../network/kind'
 import { memberName, useMembers } from '../../network/members'
 import type { PageProps } from '../../network/page'
 import { RebootOutcome, rebootOf } from '../../network/reboot'
@@ -39,7 +40,7 @@ export function Keepers({ n, trust, old }: PageProps & { old: boolean }) {
         empty={<EmptyState slim>No members.</EmptyState>}
         columns={[
           { kind: 'name', name: 'Member', value: nameOf },
-          { kind: 'status', name: 'Keeper', value: stateOf, width: 180 },
+          { kind: 'status', name: 'Keeper', value: stateOf, width: 240 },
           { kind: 'text', name: 'Why', value: m => plain(statusOf(m)?.reason ?? '') },
           {
             kind: 'actions',
@@ -61,8 +62,8 @@ export function Keepers({ n, trust, old }: PageProps & { old: boolean }) {
       <details className="how pad">
         <summary>Ask the nodes yourself, or revoke with a key that is elsewhere</summary>
         <div className="stack">
-          <Cli line={commands.keeperStatus(n.status.appUri)} />
-          <Cli line={commands.revokeKeeper(n.status.appUri)} />
+          <Cli line={commands.keeperStatus(addressForOthers(n))} />
+          <Cli line={commands.revokeKeeper(addressForOthers(n))} />
         </div>
       </details>
       {settingUp && <SetUpKeeper n={n} pin={trust.pin} own={held[0]} onClose={() => setSettingUp(false)} />}

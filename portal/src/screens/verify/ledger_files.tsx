@@ -1,13 +1,15 @@
 import { useEffect, useRef, useState } from 'react'
 import { verifyGovernance, verifyLedger as cliLine } from '../../commands'
+import * as db from '../../crypto/db'
 import { useDerived } from '../../ui/derived'
-import { Button, Cli, Drop, Field, Notice, Panel, ProblemView, Title, bytes, count } from '../../ui/ui'
+import { Button, Choices, Cli, Drop, Field, Notice, Panel, ProblemView, Title, bytes, count } from '../../ui/ui'
 import { Entries, EntryDetails, TransactionDialog } from '../../ui/ledger'
 import { ledgerFilesOf } from '../../verify/archive'
 import { useTrustFiles } from '../../verify/trust_files'
 import { VerdictBox, optional, useVerification } from '../../verify/verdict'
 import { Verifier, type LedgerResponse, type Progress, type Row } from '../../verify/verifier'
 import { LedgerResult } from './ledger_result'
+import { identitiesOf } from './receipt'
 import { EXPORT_ADVICE, isExportName } from './receipt_text'
 
 export function VerifyLedger({ links }: { links?: React.ReactNode }) {
@@ -15,7 +17,9 @@ export function VerifyLedger({ links }: { links?: React.ReactNode }) {
   const [cert, setCert] = useState('')
   const [contains, setContains] = useState('')
   const [progress, setProgress] = useState<Progress>()
-  const chosen = useTrustFiles()
+  const known = (useDerived(db.pins, []).value ?? []).flatMap(identitiesOf)
+  const network = known.find(k => k.certificate === cert)?.value ?? ''
+  const chosen = useTrustFiles(() => network && setCert(''))
   const run = useRef<AbortController>(undefined)
   const total = files.reduce((n, f) => n + f.blob.size, 0)
 
@@ -63,6 +67,17 @@ export function VerifyLedger({ links }: { links?: React.ReactNode }) {
             />
           </div>
         </div>
+        {known.length > 0 && (
+          <Choices
+            label="Trust"
+            value={network}
+            onChange={value => {
+              chosen.clear()
+              setCert(known.find(k => k.value === value)?.certificate ?? '')
+            }}
+            options={[...known, { value: '', name: 'Another service', text: 'enter its certificate below' }]}
+          />
+        )}
         {chosen.inputs}
         <Field
           label="Service certificate (optional)"
