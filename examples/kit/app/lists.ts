@@ -23,9 +23,9 @@ export function numberedLists<T>(name: string, counters = `${name}.lengths`, spe
     writtenAt: (owner: string, number: Place) => rows.writtenAt(keyOf(owner, number)),
 
     length(owner: string): number {
-      if (rows.sums.lengths.ready) return rows.sums.lengths.get(owner).count
-      // After a deployment, the sum waits for its job. The numbers have no gaps, so a binary search finds the last.
-      let length = 0
+      let length = rows.sums.lengths.ready ? rows.sums.lengths.get(owner).count : 0
+      if (!rows.has(keyOf(owner, length + 1))) return length
+      // The sum waits for its job, or lacks what 0.3.0 has stored. The numbers have no gaps, so a binary search finds the last.
       for (let step = 2 ** 31; step >= 1; step /= 2) {
         if (rows.has(keyOf(owner, length + step))) length += step
       }
