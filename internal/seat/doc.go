@@ -17,7 +17,7 @@
 //
 // Its goroutines ask all addresses at once, and end within the round. One more calls the application's jobs while the node votes.
 //
-// Reading order: config.go, host.go, survey.go, serving.go, snapshot.go, reuse.go, upkeep.go, jobs.go, aside.go, lost.go, restore.go, founding.go. state.go and
+// Reading order: config.go, host.go, survey.go, serving.go, snapshot.go, reuse.go, upkeep.go, jobs.go, aside.go, lost.go, restore.go, loss.go, founding.go. state.go and
 // disk.go have the files, and node.go the node that runs. Package local runs nodes as processes, and package parties
 // describes a new service.
 package seat

@@ -47,6 +47,7 @@ type host struct {
 	said      string         // the last line of say
 
 	refusedBackup *refusedBackup // nil if there is none
+	unapproved    []string       // the keys that warnOfUnapproved has named
 }
 
 // outcome is the result of a round.
@@ -115,8 +116,10 @@ func (h *host) round(ctx context.Context) (outcome, error) {
 	if h.trust == nil {
 		return h.withoutTrust(ctx)
 	}
+	h.state.Commit.note(h.trust.Consortium.Floor.TxID)
 	found := h.survey(ctx)
 	defer found.close()
+	h.warnOfUnapproved(ctx, found)
 	out, isBusy, err := h.restore(ctx, found)
 	if isBusy {
 		return out, err

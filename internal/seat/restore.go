@@ -2,7 +2,6 @@ package seat
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"log/slog"
 	"os"
@@ -14,7 +13,6 @@ import (
 	"synod/internal/member/seats"
 	"synod/internal/store/founding"
 	"synod/internal/store/takeover"
-	"synod/internal/trust/succession"
 )
 
 // People restore a backup by putting it into restoreDir. While it is there, the host offers it in place of its own
@@ -184,30 +182,6 @@ func (h *host) endRestore() error {
 	}
 	h.node.backup = ""
 	return nil
-}
-
-// checkLossApproved is for a key whose history lacks the floor of the trust file. Members' signatures do not say how much
-// they agree to lose. So only those count that they have made themselves, and not long before the host wrote that file.
-// Otherwise one party could keep a signed restore from the other hosts, and drop all later commits with it.
-func (h *host) checkLossApproved(messages [][]byte, key string) error {
-	file, err := os.Stat(filepath.Join(h.Dir, trustFile))
-	if err != nil {
-		return err
-	}
-	oldest := file.ModTime().Add(-renewEvery)
-	approvals := slices.DeleteFunc(slices.Clone(messages), func(message []byte) bool {
-		s, err := succession.Parse(message)
-		return err != nil || s.Identity.Fingerprint() == key && (s.Delegation != nil || s.CreatedAt.Before(oldest))
-	})
-	chain, err := h.trust.Consortium.Follow(approvals)
-	if err != nil {
-		return err
-	}
-	_, err = chain.Key(key)
-	if errors.As(err, new(*succession.FloorError)) {
-		return nil
-	}
-	return errors.New("the node lacks committed transactions, and too few members have lately approved that themselves: if they want the loss, give this host a new trust file")
 }
 
 // trustRestored replaces the host's copy of the trust file, which requires a transaction that members have dropped.

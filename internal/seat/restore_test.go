@@ -163,11 +163,10 @@ func TestRestoredBackupIsNotOfferedAgain(t *testing.T) {
 // signedAt is the time in the messages of fakeledger's members.
 const signedAt = 1
 
-// hasRenewed gives the host a trust file that it has written some time after members have signed.
+// hasRenewed gives the host a trust file whose floor it has seen some time after members have signed.
 func (h *host) hasRenewed(t *testing.T, file *succession.Consortium, after time.Duration) {
 	testkit.NoError(t, h.saveTrust(&evidence.Policy{Consortium: file}))
-	at := time.Unix(signedAt, 0).Add(after)
-	testkit.NoError(t, os.Chtimes(filepath.Join(h.Dir, trustFile), at, at))
+	h.state.Commit = seenCommit{file.Floor.TxID.SeqNo, time.Unix(signedAt, 0).Add(after)}
 }
 
 func TestAHostFollowsARestoreFromBeforeItsTrustFile(t *testing.T) {
@@ -197,21 +196,6 @@ func withResponses(t *testing.T, l *fakeledger.Ledger, bodies map[string]any) ht
 			}
 		}
 		openAs(t, l, l.ID.Cert)(w, r)
-	}
-}
-
-// One party has kept the restored node from the other hosts, so members have given the restore up, and the service has
-// gone on. Their signatures do not say how much they agreed to lose.
-func TestAHostFollowsNoRestoreThatWasWithheld(t *testing.T) {
-	for after, want := range map[time.Duration]bool{renewEvery - time.Minute: true, renewEvery + time.Minute: false} {
-		own := fakeledger.New()
-		restored := own.Recovered().SignedBy(own.Members...)
-		h := hostOf(t, own.ID)
-		h.hasRenewed(t, own.Grow(3).Consortium(), after)
-		err := h.checkSucceeds(t.Context(), serve(t, restored.ID, restored.ServeHTTP))
-		if (err == nil) != want {
-			t.Errorf("with a trust file from %s after the signatures, got %v, want that the host follows: %t", after, err, want)
-		}
 	}
 }
 

@@ -42,6 +42,8 @@ type state struct {
 	// Service is the fingerprint of the newest key that members have signed, and Replaced has those before it.
 	Service  string   `json:"service_key,omitempty"`
 	Replaced []string `json:"replaced_keys,omitempty"`
+	// Commit is the newest of Service that the host's own node or the trust file has shown.
+	Commit seenCommit `json:"commit,omitzero"`
 
 	Seat  string       `json:"seat,omitempty"`
 	Seats []seats.Seat `json:"seats,omitempty"`
@@ -132,6 +134,7 @@ func (h *host) adoptTrustFile() error {
 		return h.save()
 	}
 	h.state.Service = key
+	h.state.Commit = seenCommit{}
 	return h.saveTrust(policy)
 }
 

@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"synod"
 	"synod/client"
 	"synod/internal/base/oldest"
 	"synod/internal/member/candidate"
@@ -33,9 +34,11 @@ const (
 type peer struct {
 	*client.Client // accepts only key
 	key            string
-	replaces       []string // the keys whose succession members have signed, if key follows from the trust file
-	lacksFloor     bool     // members have signed key, although its history lacks the floor of the trust file
-	tooOld         error    // the refusal of a node that has a quorum, but runs a release that is too old
+	replaces       []string   // the keys whose succession members have signed, if key follows from the trust file
+	lacksFloor     bool       // members have signed key, although its history lacks the floor of the trust file
+	isUnapproved   bool       // members have signed key, but not the loss of all that its history lacks
+	commit         synod.TxID // zero unless the node has a quorum
+	tooOld         error      // the refusal of a node that has a quorum, but runs a release that is too old
 }
 
 // survey is what the addresses have said in one round.
@@ -97,6 +100,10 @@ func (h *host) survey(ctx context.Context) *survey {
 		})
 	}
 	asking.Wait()
+	// Only the host's own node counts: another host could invent commits, to keep this one from a recovery.
+	if h.node != nil && failures[0] == nil && peers[0].key == h.state.Service {
+		h.state.Commit.note(peers[0].commit)
+	}
 	s := &survey{}
 	for i, p := range peers {
 		if p != nil {
@@ -148,10 +155,11 @@ func (h *host) checkServes(ctx context.Context, p *peer) error {
 	// A node without a quorum asks for a retry, which is no progress.
 	ctx, stop := context.WithTimeout(ctx, silenceMax)
 	defer stop()
-	_, err = memberstate.NewestRoot(ctx, p.Client)
+	root, err := memberstate.NewestRoot(ctx, p.Client)
 	if err != nil {
 		return errors.New("the node has no quorum")
 	}
+	p.commit = root.TxID
 	return nil
 }
 
@@ -176,13 +184,13 @@ func (h *host) checkSucceeds(ctx context.Context, p *peer) error {
 		return err
 	}
 	key, err := chain.Key(p.key)
-	if errors.As(err, new(*succession.FloorError)) {
+	switch {
+	case errors.As(err, new(*succession.FloorError)):
 		p.replaces, p.lacksFloor = []string{h.state.Service}, true
-		return h.checkLossApproved(messages, p.key)
-	}
-	if err != nil {
+	case err != nil:
 		return err
+	default:
+		p.replaces = key.Replaces
 	}
-	p.replaces = key.Replaces
-	return nil
+	return h.checkLossApproved(messages, p)
 }
