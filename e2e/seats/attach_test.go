@@ -204,29 +204,3 @@ func (w *world) commit() (last synod.SeqNo) {
 	})
 	return last
 }
-
-// restore types the reference's commands for a backup of Alice's, each once. It waits for all seats and keepers.
-func (w *world) restore(backup string, before nodes) {
-	w.t.Helper()
-	blocks := harness.CodeBlocks(harness.ReadText(w.t, testkit.Repo("docs/reference/seats.md")), "sh")
-	i := slices.IndexFunc(blocks, func(block string) bool { return strings.Contains(block, "backup fetch") })
-	commands := strings.Split(strings.TrimSpace(blocks[i])+"\n"+strings.TrimSpace(blocks[i+1]), "\n")
-	if len(commands) != 3 {
-		w.t.Fatalf("the reference has the commands %q, want three", commands)
-	}
-	commit := w.commit()
-	for _, m := range w.machines { // so each keeper has seen what is lost
-		m.awaitOutput("cat keeper/state.json", fmt.Sprintf(`"\d+\.%d"`, commit))
-	}
-	w.alice.run(strings.Replace(commands[0], "BACKUP", backup, 1))
-	w.runOnAll(func(m *machine) string {
-		approve := strings.NewReplacer("--as alice", "--as "+m.name, "192.0.2.", w.subnet).Replace(commands[1])
-		return approve + " && " + commands[2] + " > accepted.log"
-	})
-	w.awaitVoters(w.machines, before.all()...)
-	for _, m := range w.machines {
-		m.awaitOutput("cat accepted.log", "accepted: the recovery has lost transactions")
-		m.awaitOutput("grep 'the keeper is [rb]' keeper.log | tail -1", "the keeper is ready")
-		m.awaitOutput("ls seat/aside", "_entries_")
-	}
-}

@@ -71,7 +71,8 @@ func (m *machine) entry(seqno synod.SeqNo) string {
 	}
 }
 
-// TestBackupsInABucketFollowRetention has Alice's server back up every minute.
+// TestBackupsInABucketFollowRetention has Alice's server back up every minute. The backup that restores the seats
+// in the end is pruned, and older than a recovery and than the trust files of all hosts.
 func TestBackupsInABucketFollowRetention(t *testing.T) {
 	tier.Search(t, "make long")
 	t.Parallel()
@@ -89,6 +90,7 @@ func TestBackupsInABucketFollowRetention(t *testing.T) {
 
 	t.Log("the erased entry leaves the bucket as the backups expire")
 	w.passBy(fmt.Sprintf("synod proposal create --action set_retention --arg up_to=%d --yes --as alice --policy trust.json --url %s", erased.SeqNo, w.alice.url()), w.bob, w.carol)
+	w.seeResults()
 	w.alice.awaitOutput("synod network health bank", `HistoryErased +False .*may still be in the backup bank-`)
 	w.alice.run("synod backup schedule bank --every 1m --keep 1")
 	w.alice.awaitOutput("synod network health bank", `HistoryErased +Unknown .*in none of this network's backups on this server.*the other parties' backups`)
@@ -109,6 +111,10 @@ func TestBackupsInABucketFollowRetention(t *testing.T) {
 	inbox.await(w.alice, `bank has no recent backup\s+no backup since`)
 	w.bob.boot()
 	w.carol.boot()
-	w.awaitVoters(w.machines, now.all()...)
+	now = w.awaitVoters(w.machines, now.all()...)
 	w.alice.awaitOutput("synod network health bank", `BackupRecent +True`)
+
+	t.Log("the backup restores the seats")
+	w.restore(backup, now)
+	w.wantNotes("early", "kept")
 }

@@ -329,7 +329,10 @@ func TestApproveComparesTheOffers(t *testing.T) {
 	// The lost service knew no address of b or c.
 	s.use(own, "A2")
 	s.run(command.ExitUndecided, approve, "Ledgers are missing from b, c")
-	s.run(0, approve+" --as m1 --without-seat b --without-seat c", "needs nothing more from you")
-	s.run(0, approve+" --replace-original --timeout 30s", "(?s)whether its host offers a backup.*needs nothing more from you")
+	// No other host joins, so the original could still take the writes.
+	const restore = " --replace-original --timeout 30s"
+	s.run(command.ExitUndecided, approve+restore+" --as m1 --without-seat b --without-seat c", "waiting for the other hosts to join")
+	s.run(command.ExitUndecided, approve+restore, "(?s)whether its host offers a backup.*waiting for the other hosts to join")
+	s.run(0, approve, "needs nothing more from you")
 	s.hasCommitted(committed)
 }

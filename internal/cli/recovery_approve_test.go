@@ -232,5 +232,31 @@ func TestApproveOfARestoreThatIsOpenSucceeds(t *testing.T) {
 	l.reboot("A", "B")
 	l.run(0, restore+"m0 --as m1", approved)
 	l.run(0, restore+"m2", hasSigned)
+	// The member may be early for a second restore, or the host may have refused its backup.
+	l.run(command.ExitUndecided, restore+"m0 --no-wait", "waiting for the host at .* to offer the backup")
+	l.run(command.ExitUndecided, restore+"m2 --no-wait", "waiting for the host at .* to offer the backup")
+}
+
+// Hosts and keepers trust only the newest key. They follow a restore once their trust files report a signed loss.
+func TestApproveOfARestoreGivesUpTheKeyOfALaterRecovery(t *testing.T) {
+	l := newLineage(t)
+	l.backUp("A", "backup")
+	l.reboot("A", "B")
+	l.run(0, approve+"--as m0 --as m1 --policy A.json --next-identity B/cert.pem", approved)
+	l.run(0, "trust write --policy A.json --out B.json", "")
+	l.reboot("backup", "C")
+	l.run(0, approve+"--as m0 --as m1 --policy A.json --next-identity C/cert.pem --accept-loss 1000 --replace-original", approved)
+	l.follows("A.json")
+	l.refuses("B.json", "members have restored a ledger from before a recovery")
+}
+
+func TestApproveOfARestoreCanBeRepeatedUntilItSucceeds(t *testing.T) {
+	const restore = approve + "--replace-original --policy A.json --next-identity B/cert.pem --no-wait --as "
+	l := newLineage(t)
+	l.reboot("A", "B")
+	l.run(command.ExitUndecided, restore+"m0", "votes are missing")
+	l.run(command.ExitUndecided, restore+"m1", "shares are missing from m0")
+	l.run(command.ExitUndecided, restore+"m0", "signatures are missing from m1, m2")
+	l.run(0, restore+"m1", approved)
 	l.run(0, restore+"m0", approved)
 }

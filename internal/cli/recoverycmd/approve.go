@@ -46,7 +46,8 @@ recovered service would admit one, the command first proposes to repeat the ban.
 With seats, the command waits until more than half of the seats have offered their
 ledgers, and refuses the recovery if another seat's ledger is longer.
 --without-seat leaves a seat out of both checks. With --replace-original, the
-command waits while the original service still runs at --url.
+command waits while the original service still runs at --url, and at the end
+until the restored service takes writes.
 
 At the end, the command replaces the file of --service-cert with the new
 certificate, and keeps the old file beside it. A trust file needs no change.

@@ -8,6 +8,7 @@ import (
 
 	"synod"
 	"synod/internal/cli/command"
+	"synod/internal/consortium/signing"
 	"synod/internal/member/candidate"
 	"synod/internal/member/seats"
 	"synod/internal/store/tables"
@@ -22,8 +23,8 @@ var errMayOffer = errors.New("the service is open after a recovery: waiting brie
 type waitsForRestore struct{ url string }
 
 func (e waitsForRestore) Error() string {
-	return "waiting for the host at " + e.url + " to offer the backup: the service there is open, and no new restore. " +
-		"If it is the restored service after all, repeat the command without --replace-original"
+	return "waiting for the host at " + e.url + " to offer the backup: the service there is open, and has no restore that you have yet to approve. " +
+		"If it is the restored service already, repeat the command without --replace-original"
 }
 func (waitsForRestore) Unwrap() error { return command.ErrUndecided }
 func (waitsForRestore) Hint() string {
@@ -62,14 +63,21 @@ func (a *approveCommand) checkOpenIsRestore(ctx context.Context) error {
 		return err
 	}
 	key := a.attempt.result.ServiceKey
-	record, err := a.recordsOf(a.signers[0]).Record(ctx, key)
+	m := a.recordsOf(a.signers[0])
+	isUnfinished, err := m.IsNoted(ctx, key)
+	if err != nil {
+		return err
+	}
+	record, err := m.Record(ctx, key)
 	if err != nil {
 		return err
 	}
 	signed := candidate.SignaturesOf(messages, key, time.Now())
 	isUnsigned := !signed.ByMembers && !signed.ByKeepers
-	isLate := signed.ByMembers && record == nil && a.lost != key
-	if !isUnsigned && !isLate && !signed.Lately {
+	hasSigned := record != nil && len(record.Successions) > 0
+	isLate := signed.ByMembers && record == nil && a.lost != key || signed.Lately && !hasSigned
+	isRepeated := isUnfinished && signed.ByMembers
+	if !isUnsigned && !isLate && !isRepeated {
 		return waitsForRestore{a.conn.URL}
 	}
 	// A second restore may follow such a recovery at once.
@@ -78,4 +86,42 @@ func (a *approveCommand) checkOpenIsRestore(ctx context.Context) error {
 		return errMayOffer
 	}
 	return err
+}
+
+// noteRestore saves that the member has signed a restore, but has not seen it complete. Only then does a repeated command
+// take the open service for its restore, and not for the original of the next one.
+func (a *approveCommand) noteRestore(ctx context.Context) error {
+	if !a.replaceOriginal {
+		return nil
+	}
+	return a.recordsOf(a.signers[0]).Note(ctx, signing.Candidate{Key: a.attempt.result.ServiceKey})
+}
+
+// waitsForHosts ends a round in which a restored service takes no writes, so that the original may still take them.
+type waitsForHosts struct{}
+
+func (waitsForHosts) Error() string {
+	return "waiting for the other hosts to join the restored service. Until they do, it takes no writes, and the original may still take them"
+}
+func (waitsForHosts) Unwrap() error { return command.ErrUndecided }
+func (waitsForHosts) Hint() string {
+	return "read the logs of these hosts. If a host is gone for good, members remove its seat with synod seat remove"
+}
+
+// completeRestore waits until a majority of the seats have left the original.
+func (a *approveCommand) completeRestore(ctx context.Context) error {
+	if !a.replaceOriginal {
+		return nil
+	}
+	all, err := seats.List(ctx, a.client)
+	if err != nil {
+		return err
+	}
+	if len(all) > 0 {
+		view, err := seats.Observe(ctx, a.client)
+		if err != nil || view.WritesWait != nil { // the primary may change as nodes join
+			return waitsForHosts{}
+		}
+	}
+	return a.recordsOf(a.signers[0]).Forget(ctx, a.attempt.result.ServiceKey)
 }

@@ -50,6 +50,9 @@ func (a *approveCommand) round(ctx context.Context) error {
 		return err
 	case candidate.ProgressOf(r).Needs() == recovery.StepSign:
 		err = a.afterOpening(ctx)
+		if err == nil {
+			err = a.completeRestore(ctx)
+		}
 		if err == nil && !a.attempt.wasClosed {
 			a.checkQuorum(ctx)
 		}
@@ -154,6 +157,9 @@ func (a *approveCommand) afterOpening(ctx context.Context) error {
 		again, err := a.stillReturned(ctx)
 		if err == nil {
 			err = a.signSuccessions(ctx)
+		}
+		if err == nil {
+			err = a.noteRestore(ctx)
 		}
 		if err != nil {
 			return err

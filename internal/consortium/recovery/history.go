@@ -23,7 +23,7 @@ func (r *review) compareHistory() {
 	for _, floor := range r.known.Lacking {
 		r.doubt(floor.Unproven(r.known.Lost(r.Recovery.Previous, floor, r.offer.Has)))
 		if !r.offer.Has(floor.ServiceKey) {
-			r.dropped = appendNew(r.dropped, floor.ServiceKey)
+			r.Dropped = appendNew(r.Dropped, floor.ServiceKey)
 		}
 	}
 	for i, step := range r.steps {
@@ -142,7 +142,7 @@ func (r *review) demand(floor Floor, later []founded) {
 			floor.ServiceKey, floor.Committed, cmp.Or(floor.Source, "which you saw committed"))
 		fork.Lost = r.known.Lost(r.Recovery.Previous, floor, r.offer.Has)
 		r.doubt(fork)
-		r.dropped = appendNew(r.dropped, floor.ServiceKey)
+		r.Dropped = appendNew(r.Dropped, floor.ServiceKey)
 		return
 	}
 	for _, step := range slices.Backward(later) {

@@ -173,7 +173,7 @@ func (r *review) compareOpenVotes(step founded) {
 // compareDropped is needed because the first join policy after an accepted loss makes no bans. A number accepts a
 // fork, and must not accept a machine.
 func (r *review) compareDropped(step founded) {
-	for _, key := range r.dropped {
+	for _, key := range r.Dropped {
 		shown := r.known.seenOf(key).Baseline.Shown
 		if shown == nil {
 			continue

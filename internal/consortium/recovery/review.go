@@ -21,8 +21,6 @@ type review struct {
 	// earlier one, new transactions take the numbers of lost ones, and tables can be changed back.
 	steps    []founded
 	baseline Baseline
-	// dropped has the keys that the member knows, and the history lacks.
-	dropped []string
 	// votes has those of the member whose results it has not seen.
 	votes []Vote
 }

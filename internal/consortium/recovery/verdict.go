@@ -120,6 +120,8 @@ type Verdict struct {
 	Changed []TableGroup `json:"changed,omitempty"`
 	// SeenAt is when the member saw the lost service last, if its state says so.
 	SeenAt time.Time `json:"seen_at,omitzero"`
+	// Dropped has the keys that the member knows, and the history lacks.
+	Dropped []string `json:"-"`
 
 	withoutLoss string    // see idWith
 	approved    *Baseline // see Approval

@@ -56,7 +56,7 @@ type Key struct {
 	Abandoned bool `json:"abandoned,omitempty"`
 }
 
-// Candidate is what a member has said about a recovery before it was open. It binds the member to nothing.
+// Candidate is what a member has said about a recovery before it was open, or before a restore was complete. It binds the member to nothing.
 type Candidate struct {
 	Key      string `json:"key"`
 	Previous string `json:"previous,omitempty"` // the key of the lost service, from the member's own input
@@ -97,7 +97,7 @@ func (all *Records) Note(c Candidate) {
 	if c.Previous == "" || c.Previous == c.Key { // a resume names the service itself
 		c.Previous = earlier.Previous
 	}
-	all.forget(c.Key)
+	all.Forget(c.Key)
 	all.Candidates = newest(append(all.Candidates, c), candidatesMax)
 }
 
@@ -131,7 +131,11 @@ func (all *Records) Lineage(key, address string, named ...string) []string {
 // IsCopy reports whether the member has said that the service with a key is a copy.
 func (all *Records) IsCopy(key string) bool { return all.candidate(key).Copy }
 
-func (all *Records) forget(candidate string) {
+// IsNoted reports whether the member has said something about the recovery with a key, which Forget has not removed.
+func (all *Records) IsNoted(key string) bool { return all.candidate(key).Key != "" }
+
+// Forget removes what the member has said about a recovery.
+func (all *Records) Forget(candidate string) {
 	all.Candidates = slices.DeleteFunc(all.Candidates, func(c Candidate) bool { return c.Key == candidate })
 }
 

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"synod"
 	"synod/internal/consortium/recovery"
 	"synod/internal/trust/evidence"
 	"synod/internal/trust/succession"
@@ -113,6 +114,7 @@ func (d *decision) succeed(named []string, offer *recovery.Offer, want Recovery)
 		return err
 	}
 	d.merge(records, previous)
+	var dropped []string
 	if !d.hasSigned(previous) {
 		// The member has chosen the certificate that it signs for.
 		facts := recovery.Known{Key: previous, Lacking: lost.floors, Hardware: d.anchor.Hardware, Named: true}
@@ -123,6 +125,7 @@ func (d *decision) succeed(named []string, offer *recovery.Offer, want Recovery)
 		}
 		d.out.Notices = reviewed.Verdict.Notices
 		d.out.Again = reviewed.Verdict.Again
+		dropped = reviewed.Verdict.Dropped
 	}
 	err = d.refuseLoss(lost, want)
 	if err != nil {
@@ -144,14 +147,24 @@ func (d *decision) succeed(named []string, offer *recovery.Offer, want Recovery)
 		if k.Abandoned || reachesPrevious || !slices.Contains(known, k.Fingerprint) || d.hasSigned(k.Fingerprint) {
 			continue
 		}
-		s := d.statement(succession.KindSuccession)
-		s.OldKey = k.Fingerprint
-		s.LastKept = lastKept
-		d.record.Successions = append(d.record.Successions, s)
+		d.addSuccession(k.Fingerprint, lastKept)
 	}
-	d.all.forget(d.key)
+	// The original still runs under a key that the restore lacks. Its hosts and keepers trust only that key.
+	for _, key := range dropped {
+		if want.ReplaceOriginal && key != d.key && !slices.Contains(path, key) && !d.hasSigned(key) {
+			d.addSuccession(key, succession.GivenUp)
+		}
+	}
+	d.all.Forget(d.key)
 	d.advance()
 	return nil
+}
+
+func (d *decision) addSuccession(oldKey string, lastKept synod.TxID) {
+	s := d.statement(succession.KindSuccession)
+	s.OldKey = oldKey
+	s.LastKept = lastKept
+	d.record.Successions = append(d.record.Successions, s)
 }
 
 // checkCopies keeps a copy from succeeding its original by way of another recovery. Members try things
@@ -180,7 +193,7 @@ func (d *decision) checkCopies(offer *recovery.Offer, known []string, replaceOri
 		if !replaceOriginal && !replacedByMajority {
 			return refuse(ReasonCopy, "this service was recovered from %s, which according to your saved state is a copy, so it does not replace the original", key)
 		}
-		d.all.forget(key)
+		d.all.Forget(key)
 	}
 	return nil
 }

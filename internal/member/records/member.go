@@ -85,11 +85,26 @@ func (m *Member) SignFirmware(ctx context.Context, firmware string) (*signing.Ou
 
 // Note saves what the member says about a recovery.
 func (m *Member) Note(ctx context.Context, candidate signing.Candidate) error {
+	return m.changeRecords(ctx, func(all *signing.Records) { all.Note(candidate) })
+}
+
+// Forget removes what Note has saved about a key.
+func (m *Member) Forget(ctx context.Context, key string) error {
+	return m.changeRecords(ctx, func(all *signing.Records) { all.Forget(key) })
+}
+
+// IsNoted is signing.Records.IsNoted.
+func (m *Member) IsNoted(ctx context.Context, key string) (bool, error) {
+	all, err := m.records(ctx)
+	return err == nil && all.IsNoted(key), err
+}
+
+func (m *Member) changeRecords(ctx context.Context, change func(*signing.Records)) error {
 	_, memberKey, err := m.input(ctx)
 	if err != nil {
 		return err
 	}
-	return m.State.UpdateRecords(ctx, memberKey, func(old []byte) ([]byte, error) { return withNote(old, candidate) })
+	return m.State.UpdateRecords(ctx, memberKey, func(old []byte) ([]byte, error) { return changed(old, change) })
 }
 
 // MarkCopy states in the service's ledger that it is a copy. Keepers and other members do not see this one's records.
@@ -290,15 +305,15 @@ func withCopy(records []byte, certificate string) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	return withNote(records, signing.Candidate{Key: service.Fingerprint(), Copy: true})
+	return changed(records, func(all *signing.Records) { all.Note(signing.Candidate{Key: service.Fingerprint(), Copy: true}) })
 }
 
-func withNote(records []byte, candidate signing.Candidate) ([]byte, error) {
+func changed(records []byte, change func(*signing.Records)) ([]byte, error) {
 	all, err := signing.ParseRecords(records)
 	if err != nil {
 		return nil, err
 	}
-	all.Note(candidate)
+	change(all)
 	return all.Encode()
 }
 

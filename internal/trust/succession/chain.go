@@ -306,5 +306,8 @@ type FloorError struct{ LastKept, Floor synod.TxID }
 
 // Error names both transactions.
 func (e *FloorError) Error() string {
+	if e.LastKept == GivenUp {
+		return fmt.Sprintf("members have restored a ledger from before a recovery, so it lacks transaction %s, which the trust file requires", e.Floor)
+	}
 	return fmt.Sprintf("the recovery has kept the ledger only up to %s, but the trust file requires transaction %s", e.LastKept, e.Floor)
 }

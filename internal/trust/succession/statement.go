@@ -71,6 +71,11 @@ type Statement struct {
 	Open []string `json:"open,omitempty"`
 }
 
+// GivenUp is the LastKept of a succession whose OldKey the new history lacks, as when members restore a backup from before
+// a recovery. It is before every floor, so no verifier follows that succession. But whoever trusts OldKey learns from it
+// that members have chosen the loss.
+var GivenUp = synod.TxID{View: 2, SeqNo: 1}
+
 // Encode returns the payload to sign.
 func (s Statement) Encode() ([]byte, error) {
 	s.Version = Version
