@@ -19,6 +19,7 @@ import (
 
 	"github.com/go-jose/go-jose/v4"
 
+	"synod"
 	"synod/client"
 	"synod/constitutions"
 	"synod/internal/crypto/attest/simulated"
@@ -270,4 +271,32 @@ func TestKeyBrokerRefusesAWorkloadWhoseRevocationARestoreHasLost(t *testing.T) {
 	next.pass(w.setWorkload())
 	next.wantBroker(200, "PUT", w.grantPath(), "")
 	w.want(next, brokersSecret)
+}
+
+func TestKeyBrokerListsItsReleasesAfterRetentionHasErasedThem(t *testing.T) {
+	tier.Check(t)
+	t.Parallel()
+	s := startBroker(t)
+	w := workloadOnSNP(testkit.Must(snpRoot().NewChip(simulated.Model{TCB: presentTCB})), 'a', true)
+	s.pass(w.setWorkload())
+	s.wantBroker(200, "PUT", w.grantPath(), "")
+	w.want(s, brokersSecret)
+	before := s.wantBroker(200, "GET", "/releases", "").body
+	var listed struct {
+		Items []struct{ Transaction synod.TxID }
+	}
+	testkit.NoError(t, json.Unmarshal([]byte(before), &listed))
+	release := listed.Items[0].Transaction.SeqNo
+	s.voteForCut(release)
+	s.awaitErased(s.nodes[0], release)
+
+	after := s.wantBroker(200, "GET", "/releases", "").body
+	if after != before {
+		t.Errorf("got the releases %s, want %s", after, before)
+	}
+	w.want(s, brokersSecret)
+	after = s.wantBroker(200, "GET", "/releases", "").body
+	if !strings.Contains(after, `\"number\":2`) {
+		t.Errorf("got the releases %s, want one with the next number", after)
+	}
 }

@@ -1,6 +1,6 @@
 import { app, beforeEach, describe, expect, test } from 'synod:test'
 import { fromBase64url, sha256, toHex } from './bytes'
-import type { Workload } from './store'
+import { grants, type Workload } from './store'
 
 const SECRET = 'bank/key/loans'
 const [measurement, hostData] = ['5a'.repeat(48), '5a'.repeat(32)]
@@ -197,6 +197,16 @@ describe('a user', () => {
     expect([as('bank'), as('shop'), as('shop', 'auditor')].map(who => releases(who).length)).toEqual([1, 0, 1])
     expect(app.get('/secrets', as('shop')).json().items).toEqual([])
     expect(Object.keys(app.get('/secrets', as('bank')).json().items[0])).toEqual(['secret', 'version', 'grants'])
+  })
+
+  test('has at most 1000 grants, and can repeat each', () => {
+    const old = { organisation: 'bank', type: 'key', tag: 'old', user: 'ann', permit: 'grant/old', start: '2.1' }
+    grants.putMany(Array.from({ length: 999 }, (_, i) => ({ ...old, digest: String(i) })))
+    const another = () => app.put(`/secrets/bank/key/sales/grants/${digest}`, as('bank'))
+    app.put('/secrets/bank/key/sales', { ...as('bank'), body: 'the key' })
+    expect([grant().status, another().status]).toEqual([200, 409])
+    app.delete(`/secrets/${SECRET}/grants/${digest}`, as('bank'))
+    expect(another().status).toBe(200)
   })
 
   test('replaces no secret by mistake, and a new one has no grants', () => {

@@ -17,6 +17,8 @@ import {
 
 const BYTES_MAX = 64 * 1024
 const PAGE = 100
+/** For one organisation. Members fetch the permits of all grants, and no owner may make that list too large for them. */
+const GRANTS_MAX = 1000
 
 interface Person {
   id: string
@@ -85,6 +87,15 @@ function endGrant(name: SecretName, digest: string): boolean {
   return grants.delete([...keyOf(name), digest])
 }
 
+function refuseTooManyGrants(organisation: string): void {
+  if (grants.list({ prefix: [organisation], limit: GRANTS_MAX }).items.length < GRANTS_MAX) return
+  throw new Refusal(
+    409,
+    'Conflict',
+    `${organisation} has ${GRANTS_MAX} grants. Withdraw some: GET /app/secrets lists them.`,
+  )
+}
+
 export const deposit = allowOwner((name, request) => {
   // A replaced key could be the only one for some data.
   if (secrets.has(keyOf(name)))
@@ -107,6 +118,7 @@ export const grant = allowOwner((name, { pathParams: { digest }, caller }) => {
   const present = grants.get([...keyOf(name), digest])
   if (!present || !isInForce(present)) {
     endGrant(name, digest)
+    refuseTooManyGrants(name.organisation)
     grants.put({ ...name, digest, user: caller.id as string, ...newPermit() })
   }
   return { body: { secret: pathOf(name), workload: workload.name, digest } }

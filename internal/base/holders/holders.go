@@ -30,7 +30,7 @@ type List struct {
 	Ended map[string]int `json:"ended,omitempty"`
 	// Withheld says that Ledger and Ended are not the node's present ones. A node shows them only to members and their keepers.
 	Withheld bool `json:"withheld,omitempty"`
-	// Permits says for each permit whether it is in force. It is false for one that has ended.
+	// Permits has true for each permit that is in force, and false for those that have ended last.
 	Permits map[string]bool `json:"permits,omitempty"`
 	// Proposed has the members who have suspended a user in this recovery, by UserKey, RolesKey or PermitKey. The vote may be over.
 	Proposed map[string][]string `json:"proposed,omitempty"`

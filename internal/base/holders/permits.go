@@ -2,7 +2,7 @@ package holders
 
 // A permit is a right that an application names by an ID, such as a workload's approval or an owner's grant. An ID is
 // never used again. Its row is true, or false once the permit has ended. The row stays, so a member learns of the
-// end at any later time.
+// end even if it has never seen the permit in force.
 const (
 	VotedPermits = "public:ccf.gov.synod.permits"
 	GivenPermits = "public:synod-permits" // which the application writes

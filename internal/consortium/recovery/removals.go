@@ -207,6 +207,11 @@ func rightsIn(list *holders.List) map[Ban]bool {
 			rights[role] = true
 		}
 	}
+	for id, isInForce := range list.Permits {
+		if isInForce {
+			rights[Ban{Kind: banPermit, Value: id}] = true
+		}
+	}
 	return rights
 }
 
@@ -303,8 +308,7 @@ func (b *Baseline) returnsIn(list *holders.List) []Return {
 	for _, removal := range b.Removals() {
 		// Any user of the ledger may have the key.
 		isKeyBack := removal.Kind == banKey && len(list.Ledger) > 0 && list.Ended[removal.Value] < removal.ending()
-		isPermitBack := removal.Kind == banPermit && list.Permits[removal.Value]
-		if rights[removal.subject()] || isKeyBack || isPermitBack {
+		if rights[removal.subject()] || isKeyBack {
 			add(removal, removal.Value)
 		}
 		for _, user := range users[removal.Key] {

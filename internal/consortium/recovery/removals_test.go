@@ -111,3 +111,15 @@ func TestARemovedKeyReturnsUnderAnyCertificate(t *testing.T) {
 		}
 	}
 }
+
+// A node lists only the permits that have ended last.
+func TestPermitThatIsNoLongerListedHasEnded(t *testing.T) {
+	var b Baseline
+	first := &holders.List{Permits: map[string]bool{"gone": true, "stays": true}}
+	b.SeeAccess(&founding.Watch{Holders: first})
+	b.SeeAccess(&founding.Watch{Holders: &holders.List{Permits: map[string]bool{"stays": true, "brief": false}}})
+	got := fmt.Sprint(Names(b.Removals()), len(b.returnsIn(first)))
+	if got != "[permit:brief permit:gone] 1" {
+		t.Errorf("got %s, want two removals, of which one returns", got)
+	}
+}

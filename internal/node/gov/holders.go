@@ -2,8 +2,10 @@ package gov
 
 import (
 	"bytes"
+	"cmp"
 	"crypto/x509"
 	"encoding/json"
+	"slices"
 
 	"synod"
 	"synod/app"
@@ -45,24 +47,45 @@ func Holders(tx app.Tx, caller []byte) (*holders.List, error) {
 	return list, nil
 }
 
-// The limits for one table of permits. Users make the rows of one, and must not make the list too large for members.
 const (
-	permitsMax  = 2000
-	permitIDMax = 200 // bytes
+	// endedPermitsMax is for each table, because their rows stay for ever. A member misses no end through it, unless
+	// the permit has also begun since the member's last list: it counts a permit that is no longer listed as ended.
+	endedPermitsMax = 2000
+	// permitIDMax is the longest ID that holders.EndPermit takes, in bytes.
+	permitIDMax = 200
 )
 
+// permits returns all that are in force, and those that have ended last.
 func permits(tx app.Tx) map[string]bool {
+	type ending struct {
+		id string
+		at synod.SeqNo
+	}
 	all := map[string]bool{}
+	var ended [][]ending
 	for _, table := range holders.PermitTables {
-		left := permitsMax
+		var own []ending
 		tx.ForEach(table, func(id, row []byte) bool {
-			isInForce, isListed := all[string(id)]
-			if len(id) <= permitIDMax {
-				all[string(id)] = string(row) == "true" && (isInForce || !isListed)
+			switch {
+			case len(id) > permitIDMax:
+			case string(row) == "true":
+				all[string(id)] = true
+			default:
+				at, _ := tx.VersionOfPreviousWrite(table, id)
+				own = append(own, ending{string(id), at})
 			}
-			left--
-			return left > 0
+			return true
 		})
+		slices.SortFunc(own, func(a, b ending) int { return cmp.Or(cmp.Compare(b.at, a.at), cmp.Compare(a.id, b.id)) })
+		ended = append(ended, own)
+	}
+	for _, own := range ended {
+		for i, e := range own {
+			// The other table may have it as in force.
+			if i < endedPermitsMax || all[e.id] {
+				all[e.id] = false
+			}
+		}
 	}
 	return all
 }
