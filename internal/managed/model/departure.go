@@ -44,7 +44,7 @@ func inheritedRole(role string) string {
 // Roles with a wider scope stay. Anybody can add a stranger's certificate to a network of their own, and remove it.
 func (s *Store) EndAccess(ctx context.Context, d Departure) error {
 	key := KeyPrincipal(d.MemberID)
-	return s.change(ctx, func(tx *sql.Tx) error {
+	return s.revoke(ctx, func(tx *sql.Tx) error {
 		roles, err := RowsOf(ctx, tx, scanRole, roleColumns+` WHERE scope = ? COLLATE NOCASE`, d.Network)
 		if err != nil {
 			return err

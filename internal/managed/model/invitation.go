@@ -194,7 +194,7 @@ var ErrInvitationSpent = errors.New("the invitation is no longer open")
 // key. Of several calls, one succeeds; the others return ErrInvitationSpent.
 func (s *Store) AcceptInvitation(ctx context.Context, digest [sha256.Size]byte, name, memberID, certificate, encryptionKey string) (Invitation, error) {
 	var i Invitation
-	err := s.change(ctx, func(tx *sql.Tx) error {
+	err := s.revoke(ctx, func(tx *sql.Tx) error {
 		var err error
 		if i, err = s.invitation(ctx, tx, `WHERE secret = ?`, digest[:]); err != nil {
 			return err
@@ -228,7 +228,7 @@ func (s *Store) AcceptInvitation(ctx context.Context, digest [sha256.Size]byte, 
 // WithdrawInvitation ends an invitation to a network, or returns ErrNotFound. If a key has accepted
 // it, the key loses its role on the network, and its sessions end.
 func (s *Store) WithdrawInvitation(ctx context.Context, network, id string) error {
-	return s.change(ctx, func(tx *sql.Tx) error {
+	return s.revoke(ctx, func(tx *sql.Tx) error {
 		i, err := s.invitation(ctx, tx, `WHERE id = ? AND network = ? AND withdrawn_at = ''`, id, network)
 		if err != nil {
 			return err

@@ -93,7 +93,7 @@ func (s *Store) AddRole(ctx context.Context, a RoleAssignment) error {
 
 // RemoveRole removes an assignment, or returns ErrNotFound.
 func (s *Store) RemoveRole(ctx context.Context, a RoleAssignment) error {
-	return s.change(ctx, func(tx *sql.Tx) error { return s.removeRole(ctx, tx, a) })
+	return s.revoke(ctx, func(tx *sql.Tx) error { return s.removeRole(ctx, tx, a) })
 }
 
 func (s *Store) removeRole(ctx context.Context, tx *sql.Tx, a RoleAssignment) error {
@@ -110,7 +110,7 @@ var ErrOwnRole error = errorf(CodeOperationNotAllowed, "", "You would no longer 
 // afterwards: otherwise it returns ErrOwnRole. So not even two owners who remove each other at the
 // same moment leave a scope without one.
 func (s *Store) RemoveRoleAs(ctx context.Context, a RoleAssignment, names []string) error {
-	return s.change(ctx, func(tx *sql.Tx) error {
+	return s.revoke(ctx, func(tx *sql.Tx) error {
 		if err := s.removeRole(ctx, tx, a); err != nil {
 			return err
 		}

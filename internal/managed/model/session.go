@@ -53,7 +53,7 @@ func (s *Store) Sessions(ctx context.Context, principal string) ([]Session, erro
 
 // EndSession ends a session, or returns ErrNotFound.
 func (s *Store) EndSession(ctx context.Context, id string) error {
-	return s.change(ctx, func(tx *sql.Tx) error {
+	return s.revoke(ctx, func(tx *sql.Tx) error {
 		return requireRow(tx.ExecContext(ctx, `DELETE FROM sessions WHERE id = ?`, id))
 	}, Change{Kind: ChangeSession})
 }

@@ -45,6 +45,7 @@ type Store struct {
 	now   func() time.Time
 	// earlier is the path of the copy that OpenStore has made before a migration, or "".
 	earlier string
+	revoked string // the path of revokedDir
 
 	watchers     Watchers
 	observations observations
@@ -68,7 +69,7 @@ func OpenStore(ctx context.Context, path string, now func() time.Time) (*Store, 
 		fmt.Sprintf("busy_timeout(%d)", busyTimeout.Milliseconds()), "journal_mode(WAL)", "synchronous(FULL)", "foreign_keys(1)",
 	}}
 	file := "file:" + (&url.URL{Path: path}).EscapedPath() + "?" + pragmas.Encode()
-	s := &Store{aead: aead, now: now}
+	s := &Store{aead: aead, now: now, revoked: filepath.Join(filepath.Dir(path), revokedDir)}
 	if s.write, err = sql.Open("sqlite", file+"&_txlock=immediate"); err != nil {
 		return nil, fmt.Errorf("open store %s: %w", path, err)
 	}
@@ -79,6 +80,10 @@ func OpenStore(ctx context.Context, path string, now func() time.Time) (*Store, 
 	// If a sync of an earlier process failed, its last changes may exist only in memory. The
 	// checkpoint writes them to disk before new changes depend on them.
 	if _, err := s.write.ExecContext(ctx, "PRAGMA wal_checkpoint(TRUNCATE)"); err != nil {
+		return nil, errors.Join(fmt.Errorf("open store %s: %w", path, err), s.write.Close())
+	}
+	err = s.revokeAgain(ctx)
+	if err != nil {
 		return nil, errors.Join(fmt.Errorf("open store %s: %w", path, err), s.write.Close())
 	}
 	if s.read, err = sql.Open("sqlite", file+"&_pragma=query_only(1)"); err != nil {

@@ -136,7 +136,7 @@ func (s *Store) RenewToken(ctx context.Context, t AccessToken) error {
 
 // RevokeToken removes a token, or returns ErrNotFound.
 func (s *Store) RevokeToken(ctx context.Context, id string) error {
-	return s.change(ctx, func(tx *sql.Tx) error {
+	return s.revoke(ctx, func(tx *sql.Tx) error {
 		if err := requireRow(tx.ExecContext(ctx, `DELETE FROM access_tokens WHERE id = ?`, id)); err != nil {
 			return err
 		}
