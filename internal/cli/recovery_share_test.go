@@ -43,3 +43,15 @@ func TestShareOfAMissedRecoveryIsSent(t *testing.T) {
 	l.env["XDG_STATE_HOME"] = "other-device"
 	l.run(0, "recovery share submit --as m0 --previous-identity A/cert.pem", "")
 }
+
+func TestShareOfAnotherServiceIsRefusedAlthoughNoLostServiceIsNamed(t *testing.T) {
+	l := newLineageKeys(t)
+	l.found("X")
+	l.run(0, "recovery share get --as m0 --out of-x", "")
+	l.stop()
+	l.found("A")
+	l.lose("A", "B")
+	l.run(0, "recovery open --as m1 --as m2 --previous-identity A/cert.pem", "waits for recovery shares")
+	l.run(command.ExitUnverified, "recovery share submit --as m0 --share of-x", "your share of another service")
+	l.run(0, "recovery share submit --as m0 --previous-identity A/cert.pem", "")
+}

@@ -331,7 +331,7 @@ func (r *recoveryCheck) seal(ctx context.Context, cmd *cobra.Command, n *command
 	return sealed, nil
 }
 
-// checkShare is for a share that is sent as it is. A member who has named no lost service leaves that choice to the node.
+// checkShare is for a share that is sent as it is. A member who neither names nor knows a service leaves the choice to the node.
 func (r *recoveryCheck) checkShare(ctx context.Context, cl *client.Client, share secrets.Share) error {
 	if len(r.lineage) == 0 {
 		return nil

@@ -102,12 +102,12 @@ func (all *Records) Note(c Candidate) {
 }
 
 // Lineage returns the keys that the member knows as those of the service with a key, which it has reached at an address.
-// named has those that it has passed, each of which may be empty. Without a name for the lost service, there are none.
+// named has those that it has passed, each of which may be empty. Without a name for the lost service, see unnamedLineage.
 func (all *Records) Lineage(key, address string, named ...string) []string {
 	keys := append([]string{all.candidate(key).Previous}, named...)
 	keys = slices.DeleteFunc(keys, func(k string) bool { return k == "" })
 	if len(keys) == 0 {
-		return nil
+		return all.unnamedLineage(address)
 	}
 	for _, c := range slices.Backward(all.Candidates) {
 		if c.Previous != "" && slices.Contains(keys, c.Key) { // this recovery may never have opened, and so have issued no shares
@@ -118,8 +118,29 @@ func (all *Records) Lineage(key, address string, named ...string) []string {
 		return !slices.ContainsFunc(keys, func(k string) bool { return r.index(k) >= 0 })
 	})
 	if len(records) == 0 { // the member has named a recovery in which it took no part
-		records = slices.DeleteFunc(slices.Clone(all.Services), func(r *Record) bool { return r.Address != address })
+		records = all.at(address)
 	}
+	return append(keys, keysIn(records)...)
+}
+
+// unnamedLineage takes the service that the member has last reached at an address, or its only one. It returns nil
+// for a member who knows no service. Among several others, the node must not choose, so the only key is that of none.
+func (all *Records) unnamedLineage(address string) []string {
+	records := all.at(address)
+	switch {
+	case len(records) > 0:
+		return keysIn(records)
+	case len(all.Services) > 1:
+		return []string{"none"}
+	}
+	return keysIn(all.Services)
+}
+
+func (all *Records) at(address string) []*Record {
+	return slices.DeleteFunc(slices.Clone(all.Services), func(r *Record) bool { return r.Address != address })
+}
+
+func keysIn(records []*Record) (keys []string) {
 	for _, r := range records {
 		for _, k := range r.Keys {
 			keys = append(keys, k.Fingerprint)
