@@ -27,7 +27,7 @@ const (
 	attestation attestation.verify keyAgreement keyAgreement.ecdh rpc.getRawQuery rpc.holdUntilCommitted
 	consensus consensus.getLastCommittedTxId consensus.getStatusForTxId consensus.getViewForSeqno historical
 	historical.dropCachedStates historical.getStateRange rpc rpc.setApplyWrites rpc.setClaimsDigest rpc.setFinalHeader
-	rows1 rows1.decode rows1.encode rows1.json rows1.page rows1.store rows1.trial rows1.visit rows1.write
+	rows1 rows1.decode rows1.encode rows1.json rows1.page rows1.reads rows1.store rows1.trial rows1.visit rows1.write
 	savepoint savepoint.begin savepoint.end savepoint.hasPendingJobs
 	symmetric symmetric.decrypt symmetric.digest symmetric.encrypt symmetric.hkdf symmetric.hmac symmetric.pbkdf2
 	symmetric.verifyHmac`

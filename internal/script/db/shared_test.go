@@ -153,3 +153,21 @@ func TestFunctionThatReadsATableIsRefused(t *testing.T) {
 	}
 	s.eval(`t.insert({ id: 4 })`).Expect(200)
 }
+
+func TestFunctionThatReadsTheClockOrRandomnessOrTheStoreIsRefused(t *testing.T) {
+	s := start(t, console(t, `const rates = ccf.kv.rates, key = new ArrayBuffer(1)
+		const reads = [Date.now, () => new Date(), Math.random, () => ccf.crypto.generateAesKey(128), () => rates.get(key), () => ccf.kv.rates.size,
+			() => [new Date(0).toISOString(), Date.parse("2026-01-01"), ccf.crypto.digest("SHA-256", key), console.log("row")]]
+		const idOf = (r) => (reads[r.id](), r.id)
+		const t = { sum: table("sum", { key: ["id"], sums: { all: { by: [], of: idOf } } }), keyed: table("keyed", { key: (r) => [idOf(r)] }),
+			index: table("index", { key: ["id"], indexes: { all: (r) => [idOf(r)] } }) }`))
+	for _, table := range []string{"t.sum", "t.keyed", "t.index"} {
+		for _, write := range []string{"insert({ id: %d })", "putMany([{ id: %d }])"} {
+			for id := range 6 {
+				s.eval(fmt.Sprintf(`(() => { try { %[2]s.%[1]s } catch (e) { return [e.message.includes("reads the clock"), %[2]s.size] } })()`,
+					fmt.Sprintf(write, id), table)).ExpectBody("[true,0]")
+			}
+		}
+		s.eval(table + `.insert({ id: 6 })`).Expect(200)
+	}
+}

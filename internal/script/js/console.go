@@ -16,7 +16,7 @@ var consoleOps = []hostOp{
 	{"console.warn", 1, logAt(slog.LevelWarn)},
 	{"console.error", 1, logAt(levelFatal)},
 	{"math.random", 0, func(v *vm, _ *call, _ args) (value, bool) {
-		v.effect()
+		v.read()
 		var b [8]byte
 		v.eng.random.read(b[:])
 		const bits = 52

@@ -59,7 +59,7 @@ const (
 	attestation attestation.verify/3 keyAgreement keyAgreement.ecdh/2 rpc.getRawQuery/0 rpc.holdUntilCommitted/0
 	consensus consensus.getLastCommittedTxId/0 consensus.getStatusForTxId/2 consensus.getViewForSeqno/1 historical
 	historical.dropCachedStates/1 historical.getStateRange/4 rpc rpc.setApplyWrites/1 rpc.setClaimsDigest/1 rpc.setFinalHeader/2
-	rows1 rows1.decode/1 rows1.encode/1 rows1.json/1 rows1.page/6 rows1.store/5 rows1.trial/3 rows1.visit/4 rows1.write/4
+	rows1 rows1.decode/1 rows1.encode/1 rows1.json/1 rows1.page/6 rows1.reads/0 rows1.store/5 rows1.trial/3 rows1.visit/4 rows1.write/4
 	savepoint savepoint.begin/0 savepoint.end/1 savepoint.hasPendingJobs/0
 	symmetric symmetric.decrypt/5 symmetric.digest/2 symmetric.encrypt/5 symmetric.hkdf/5 symmetric.hmac/3 symmetric.pbkdf2/5
 	symmetric.verifyHmac/4`

@@ -26,7 +26,7 @@ var generateOps = []hostOp{
 }
 
 func generateAES(v *vm, _ *call, a args) (value, bool) {
-	v.effect()
+	v.read()
 	if !a.want(1) {
 		return valExc, false
 	}
@@ -43,7 +43,7 @@ func generateAES(v *vm, _ *call, a args) (value, bool) {
 }
 
 func generateECDSA(v *vm, _ *call, a args) (value, bool) {
-	v.effect()
+	v.read()
 	if !a.want(1) {
 		return valExc, false
 	}
@@ -76,7 +76,7 @@ func generateECDSA(v *vm, _ *call, a args) (value, bool) {
 }
 
 func generateEdDSA(v *vm, _ *call, a args) (value, bool) {
-	v.effect()
+	v.read()
 	if !a.want(1) {
 		return valExc, false
 	}
@@ -126,7 +126,7 @@ const (
 )
 
 func generateRSA(v *vm, _ *call, a args) (value, bool) {
-	v.effect()
+	v.read()
 	if a.argc != 1 && a.argc != 2 {
 		return v.throw(typeError, "Passed %d arguments, but expected 1 or 2", a.argc)
 	}

@@ -15,7 +15,7 @@ import (
 // of (CCF: src/js/extensions/ccf/historical.cpp).
 var historicalOps = []hostOp{
 	{"historical.getStateRange", 4, func(v *vm, c *call, a args) (value, bool) {
-		v.effect()
+		v.read()
 		if !a.want(4) {
 			return valExc, false
 		}

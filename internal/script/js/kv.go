@@ -238,7 +238,7 @@ func opsOf(prefix string, run func(v *vm, c *call, a args, op *tableOp, table st
 	for i := range tableOps {
 		op := &tableOps[i]
 		ops[i] = hostOp{name: prefix + op.method, length: op.length, run: func(v *vm, c *call, a args) (value, bool) {
-			v.effect()
+			v.read()
 			table, ok := v.tableOf(c, a)
 			if !ok {
 				return valExc, false

@@ -167,7 +167,7 @@
 
   ccf.rpc = part('rpc', 'getRawQuery', 'holdUntilCommitted', 'setApplyWrites', 'setClaimsDigest', 'setFinalHeader');
   ccf.savepoint = part('savepoint', 'begin', 'end', 'hasPendingJobs');
-  ccf.rows1 = part('rows1', 'json', 'encode', 'decode', 'write', 'store', 'trial', 'page', 'visit');
+  ccf.rows1 = part('rows1', 'json', 'encode', 'decode', 'reads', 'write', 'store', 'trial', 'page', 'visit');
   ccf.symmetric = part('symmetric', 'digest', 'hmac', 'verifyHmac', 'hkdf', 'pbkdf2', 'encrypt', 'decrypt');
   ccf.keyAgreement = part('keyAgreement', 'ecdh');
   ccf.consensus = part('consensus', 'getLastCommittedTxId', 'getStatusForTxId', 'getViewForSeqno');

@@ -14,6 +14,7 @@ var rowsOps = []hostOp{
 	{"rows1.json", 1, rowsJSON},
 	{"rows1.encode", 1, rowsEncode},
 	{"rows1.decode", 1, rowsDecode},
+	{"rows1.reads", 0, func(v *vm, _ *call, _ args) (value, bool) { return v.newNumber(float64(v.reads)), true }},
 	opOfTable("write", 4, rowsWrite),
 	opOfTable("store", 5, rowsStore),
 	opOfTable("trial", 3, rowsTrial),

@@ -72,6 +72,8 @@ type vm struct {
 	// baseline says that a realm is being built, with a fixed clock and no
 	// randomness, so that equal builds give equal memories.
 	baseline bool
+	// reads counts the calls of read.
+	reads int
 	// described is the table that a function of ccf.rows1 has got last, and description is its text.
 	described   *rows.Table
 	description string
@@ -411,7 +413,7 @@ func (v *vm) hostClock() int64 {
 	if v.baseline {
 		return 0
 	}
-	v.effect()
+	v.read()
 	if c := v.call; c != nil && c.timer.over() {
 		// The engine polls rarely, and a script that watches the clock may
 		// outrun its limit by much before it does.
@@ -430,8 +432,15 @@ func (v *vm) hostRandom(ptr, n int32) {
 		clear(b)
 		return
 	}
-	v.effect()
+	v.read()
 	v.eng.random.read(b)
+}
+
+// read is effect for a script that gets the time, randomness or stored data. synod:db refuses the result of a
+// table's function that has done so, because it must get the same result for a row again.
+func (v *vm) read() {
+	v.reads++
+	v.effect()
 }
 
 // effect notes that a script did what a snapshot must not keep: while a

@@ -23,6 +23,8 @@ interface Rows1 {
   encode(parts: unknown[]): string | number
   /** Returns the parts, and then the rest of the key. */
   decode(key: string): unknown[]
+  /** Grows whenever a script reads the clock, randomness or ccf.kv. */
+  reads(): number
   /** Returns how many of the rows it has written. */
   write(table: string, rows: string[], mayReplace: boolean, compute: RowsCompute): number
   /** Returns the size of the stored value, or undefined if a sum would be too large. The job's rewrite has from. */

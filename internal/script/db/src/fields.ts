@@ -29,7 +29,12 @@ export function ofFunction(what: string, given: unknown): Selector {
     const outer = running
     running = what
     try {
-      return (given as Selector['select'])(row)
+      const reads = ccf.rows1.reads()
+      const selected = (given as Selector['select'])(row)
+      if (ccf.rows1.reads() === reads) return selected
+      throw new TypeError(
+        `${what} reads the clock, randomness or ccf.kv, so its result could change. Store the value in each row.`,
+      )
     } finally {
       running = outer
     }
