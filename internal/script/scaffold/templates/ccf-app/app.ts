@@ -62,7 +62,8 @@ function textOf(request: Request): string | undefined {
   try {
     const body: unknown = request.body.json();
     const text = (body as { text?: unknown } | null)?.text;
-    return typeof text === "string" ? text : undefined;
+    // json() takes half of a surrogate pair, which UTF-8 cannot have.
+    return typeof text === "string" && !/[\ud800-\udfff]/u.test(text) ? text : undefined;
   } catch {
     return undefined;
   }

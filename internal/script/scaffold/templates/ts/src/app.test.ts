@@ -15,7 +15,10 @@ describe("notes", () => {
 
   it("refuses a note without text", () => {
     expect(app.put("/notes/1", { body: {}, caller }).status).toBe(400);
-    const windows1252 = Uint8Array.from('{"text":"café"}', (letter) => letter.charCodeAt(0));
-    expect(app.put("/notes/1", { body: windows1252, caller }).status).toBe(400);
+    // Not UTF-8: Windows-1252, and half of a surrogate pair.
+    for (const bytes of ["caf\xe9", "\xed\xa0\x80"]) {
+      const body = Uint8Array.from(`{"text":"${bytes}"}`, (letter) => letter.charCodeAt(0));
+      expect(app.put("/notes/1", { body, caller }).status).toBe(400);
+    }
   });
 });
