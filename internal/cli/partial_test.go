@@ -27,13 +27,18 @@ func TestListOfHalfAResponseIsNoSuccess(t *testing.T) {
 		"member list", "user list", "proposal list", "jwt list", "seat list", "app ci-key list", "trust status", "trust successions --out $DIR/successions.json",
 		"network list", "network events bank", "operation list bank", "backup list bank",
 		"server tokens list", "logs bank", "recovery offers", "app show", "backup show bank monday", "network show bank",
+		"operation show 0f9619ff-8b86-4011-b42d-00cf4fc964ff", "network notifications list bank --as $DIR/north",
 	} {
 		t.Run(line, func(t *testing.T) {
 			t.Parallel()
 			var requests atomic.Int64
-			address, certificate := provisiontest.NewNode(t, func(w http.ResponseWriter, _ *http.Request) {
-				requests.Add(1)
+			address, certificate := provisiontest.NewNode(t, func(w http.ResponseWriter, r *http.Request) {
 				w.Header().Set("Content-Type", "application/json")
+				if r.URL.Path == "/portal/v1/challenge" {
+					_, _ = io.WriteString(w, `{"challenge":"whole"}`)
+					return
+				}
+				requests.Add(1)
 				_, _ = io.WriteString(w, `{"value":[{"name":"first"},{"na`)
 			})
 			dir := t.TempDir()
@@ -45,6 +50,9 @@ func TestListOfHalfAResponseIsNoSuccess(t *testing.T) {
 			}
 			var out strings.Builder
 			env := command.Env{Stdin: strings.NewReader(""), Stdout: io.Discard, Stderr: &out, Getenv: func(name string) string { return variables[name] }}
+			if strings.Contains(line, "--as") {
+				Run(t.Context(), env, []string{"member", "keygen", "--enc-key=false", "--curve", "secp256r1", "--name", "north", "--dir", dir})
+			}
 			code := Run(t.Context(), env, strings.Fields(strings.ReplaceAll(line, "$DIR", dir)))
 			if code == command.ExitOK || requests.Load() == 0 {
 				t.Errorf("got exit code %d after %d requests, want a refusal of the response\n%s", code, requests.Load(), &out)
