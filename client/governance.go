@@ -177,7 +177,8 @@ func (m *Member) Ack(ctx context.Context, stateDigest string) (synod.TxID, error
 	return resp.TxID, nil
 }
 
-// Activate makes an accepted member active: UpdateStateDigest, then Ack.
+// Activate makes an accepted member active: UpdateStateDigest, then Ack. It does not compare the service with
+// a charter, so a founder first runs synod charter check.
 func (m *Member) Activate(ctx context.Context) (synod.TxID, error) {
 	digest, err := m.UpdateStateDigest(ctx)
 	if err != nil {
