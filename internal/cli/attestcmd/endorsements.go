@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"crypto/tls"
-	"crypto/x509"
 	"encoding/hex"
 	"fmt"
 	"regexp"
@@ -17,6 +16,7 @@ import (
 	"synod/internal/cli/command"
 	"synod/internal/crypto/attest/snp"
 	"synod/internal/crypto/attest/tdx"
+	"synod/internal/managed/armclient"
 	"synod/internal/net/transport"
 	"synod/internal/node/config"
 	"synod/internal/node/tee"
@@ -121,17 +121,12 @@ func (s endorsementsSource) ofIntel() config.CollateralServer {
 
 // tlsConfig verifies the server, unlike a node's. A node has a quote with which it verifies the collateral at once.
 func (s endorsementsSource) tlsConfig() (*tls.Config, error) {
-	settings := &tls.Config{MinVersion: tls.VersionTLS12}
 	if s.ca == "" {
-		return settings, nil
+		return armclient.TLS(nil, true)
 	}
 	text, err := textfile.ReadPEM(s.ca)
 	if err != nil {
 		return nil, fmt.Errorf("--server-ca: %w", err)
 	}
-	settings.RootCAs = x509.NewCertPool()
-	if !transport.AddServerRoots(settings.RootCAs, text) {
-		return nil, fmt.Errorf("--server-ca: %s has no certificate", s.ca)
-	}
-	return settings, nil
+	return armclient.TLS(append([]byte{}, text...), false) // an empty file must not stand for this machine's CAs
 }

@@ -6,6 +6,7 @@ import (
 
 	"synod/internal/member/appdiff"
 	"synod/internal/script/jobs"
+	"synod/internal/store/tables"
 	"synod/internal/trust/evidence"
 )
 
@@ -32,16 +33,12 @@ func (v *Votes) recordDefaults(ctx context.Context, body []byte) {
 
 // applicationIn returns the application that a proposal deploys, or nil. The service reports a malformed proposal.
 func applicationIn(body []byte) (proposed *evidence.Application) {
-	var proposal struct {
-		Actions []struct {
-			Name string
-			Args struct{ Bundle json.RawMessage }
-		}
-	}
-	_ = json.Unmarshal(body, &proposal) // the arguments of other actions need not be objects
-	for _, action := range proposal.Actions {
+	actions, _ := tables.ProposedActions(body)
+	for _, action := range actions {
 		if action.Name == "set_js_app" {
-			proposed, _ = appdiff.FromJSON(action.Args.Bundle)
+			var args map[string]json.RawMessage
+			_ = json.Unmarshal(action.Args, &args) // other values have no bundle
+			proposed, _ = appdiff.FromJSON(args["bundle"])
 		}
 	}
 	return proposed

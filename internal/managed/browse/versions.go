@@ -2,13 +2,13 @@ package browse
 
 import (
 	"context"
-	"crypto/sha256"
 	"encoding/json"
 	"fmt"
 	"slices"
 	"strings"
 
 	"synod"
+	"synod/internal/base/sha256hex"
 	"synod/internal/govwire/proposals"
 	"synod/internal/store/tables"
 )
@@ -91,7 +91,7 @@ func (x *Index) version(ctx context.Context, at synod.SeqNo) (Version, error) {
 	if err != nil {
 		return v, err
 	}
-	v.Digest = fmt.Sprintf("%x", sha256.Sum256(text))
+	v.Digest = sha256hex.Sum(text)
 	v.Modules = b.modulesDigest()
 	var decoded proposals.Transaction
 	for _, table := range []string{tables.ProposalsInfo, tables.COSEHistory} {
@@ -118,10 +118,10 @@ func (x *Index) version(ctx context.Context, at synod.SeqNo) (Version, error) {
 func (b Bundle) modulesDigest() string {
 	digests := make([]string, len(b.Modules))
 	for i, m := range b.Modules {
-		digests[i] = fmt.Sprintf("%x", sha256.Sum256([]byte(m["name"]+"\n"+m["module"])))
+		digests[i] = sha256hex.Sum([]byte(m["name"] + "\n" + m["module"]))
 	}
 	slices.Sort(digests)
-	return fmt.Sprintf("%x", sha256.Sum256([]byte(strings.Join(digests, ""))))
+	return sha256hex.Sum([]byte(strings.Join(digests, "")))
 }
 
 // Bundle returns the application that was in force after a transaction.

@@ -27,7 +27,7 @@ func connect(t *testing.T, address string, server *x509.Certificate) *service {
 	pool := x509.NewCertPool()
 	pool.AddCert(server)
 	local := httptest.NewUnstartedServer(nil)
-	local.Config.Handler = portal.Local(nil, upstream, &tls.Config{RootCAs: pool, MinVersion: tls.VersionTLS12}, []string{local.Listener.Addr().String()}, slog.New(slog.DiscardHandler))
+	local.Config.Handler = portal.Local(nil, upstream, &tls.Config{RootCAs: pool, MinVersion: tls.VersionTLS12}, local.Listener.Addr(), slog.New(slog.DiscardHandler))
 	local.Start()
 	t.Cleanup(local.Close)
 	return &service{T: t, url: local.URL, client: local.Client()}

@@ -5,6 +5,7 @@ import (
 	"crypto/tls"
 	"encoding/json"
 	"log/slog"
+	"net"
 	"net/http"
 	"net/http/httptest"
 	"net/url"
@@ -25,7 +26,7 @@ func TestLocalPortalServesItsOwnExamples(t *testing.T) {
 	defer server.Close()
 	upstream, err := url.Parse(server.URL)
 	testkit.NoError(t, err)
-	local := Local(SampleFiles(t), upstream, &tls.Config{MinVersion: tls.VersionTLS12}, []string{"localhost"}, slog.New(slog.DiscardHandler))
+	local := Local(SampleFiles(t), upstream, &tls.Config{MinVersion: tls.VersionTLS12}, &net.TCPAddr{Port: 80}, slog.New(slog.DiscardHandler))
 	for _, name := range append(model.FirstApps(), "unknown") {
 		w := httptest.NewRecorder()
 		local.ServeHTTP(w, httptest.NewRequestWithContext(t.Context(), http.MethodGet, "http://localhost/portal/examples/"+name, nil))

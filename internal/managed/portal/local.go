@@ -4,10 +4,10 @@ import (
 	"crypto/tls"
 	"io/fs"
 	"log/slog"
+	"net"
 	"net/http"
 	"net/http/httputil"
 	"net/url"
-	"slices"
 	"strings"
 	"time"
 
@@ -30,9 +30,9 @@ const (
 
 // Local serves the portal's files from this binary, and forwards API requests to a managed
 // service elsewhere. So the scripts come from the member's own binary, not from the managed
-// service. It is for loopback addresses only. It refuses requests whose host is not in
-// hosts (host:port), so that pages of other sites cannot reach it by a name of their own.
-func Local(files fs.FS, upstream *url.URL, trust *tls.Config, hosts []string, log *slog.Logger) http.Handler {
+// service. It is for loopback addresses only. It refuses requests for another
+// host than at, so that pages of other sites cannot reach it by a name of their own.
+func Local(files fs.FS, upstream *url.URL, trust *tls.Config, at net.Addr, log *slog.Logger) http.Handler {
 	own := &Portal{files: files}
 	web := transport.New(trust)
 	web.ResponseHeaderTimeout, web.DialContext = localResponseWait, transport.Dialer{Timeout: localTimeout}.DialContext
@@ -59,11 +59,7 @@ func Local(files fs.FS, upstream *url.URL, trust *tls.Config, hosts []string, lo
 			fail(w, unreachable)
 		},
 	}
-	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if !slices.ContainsFunc(hosts, func(h string) bool { return strings.EqualFold(h, r.Host) }) {
-			http.Error(w, "unknown host name: open the address that this process printed at its start", http.StatusMisdirectedRequest)
-			return
-		}
+	return forward.IfAddressed(at, func(w http.ResponseWriter, r *http.Request) {
 		if strings.HasPrefix(r.URL.Path, "/portal/v1/") {
 			if err := sameOrigin(r); err != nil && !hasBearerToken(r) {
 				fail(w, err)

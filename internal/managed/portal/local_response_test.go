@@ -6,6 +6,7 @@ import (
 	"io"
 	"log/slog"
 	"maps"
+	"net"
 	"net/http"
 	"net/http/httptest"
 	"net/http/httptrace"
@@ -38,7 +39,7 @@ func TestLocalPassesListedHeadersOnly(t *testing.T) {
 	pool := x509.NewCertPool()
 	pool.AddCert(up.Certificate())
 	local := httptest.NewUnstartedServer(nil)
-	local.Config.Handler = Local(nil, upstream, &tls.Config{RootCAs: pool, MinVersion: tls.VersionTLS12}, []string{local.Listener.Addr().String()}, slog.New(slog.DiscardHandler))
+	local.Config.Handler = Local(nil, upstream, &tls.Config{RootCAs: pool, MinVersion: tls.VersionTLS12}, local.Listener.Addr(), slog.New(slog.DiscardHandler))
 	local.Start()
 	defer local.Close()
 
@@ -88,7 +89,7 @@ func TestLocalReadsTheBodyBeforeItConnects(t *testing.T) {
 	r.Header.Set("Origin", "http://localhost:1")
 	r.Header.Set("Content-Type", "application/json")
 	w := httptest.NewRecorder()
-	Local(nil, upstream, &tls.Config{RootCAs: pool, MinVersion: tls.VersionTLS12}, []string{r.Host}, slog.New(slog.DiscardHandler)).ServeHTTP(w, r)
+	Local(nil, upstream, &tls.Config{RootCAs: pool, MinVersion: tls.VersionTLS12}, &net.TCPAddr{Port: 1}, slog.New(slog.DiscardHandler)).ServeHTTP(w, r)
 	if w.Body.String() != "2\n" || unread != 0 {
 		t.Errorf("the server got %q bytes, and %d were unread at the start; want 2 and 0", w.Body, unread)
 	}

@@ -7,7 +7,6 @@ import (
 	"io"
 	"io/fs"
 	"log/slog"
-	"net"
 	"net/http"
 	"net/url"
 	"time"
@@ -44,10 +43,8 @@ func (l *LocalServer) Run(ctx context.Context, started func(address string) erro
 	}
 	defer listener.Close()
 	at := listener.Addr()
-	_, port, _ := net.SplitHostPort(at.String()) // a TCP address has one
-	hosts := []string{at.String(), "localhost:" + port}
 	web := &http.Server{
-		Handler:           Local(l.Files, l.Server, l.Trust, hosts, slog.New(slog.NewTextHandler(l.Log, nil))),
+		Handler:           Local(l.Files, l.Server, l.Trust, at, slog.New(slog.NewTextHandler(l.Log, nil))),
 		ReadHeaderTimeout: forward.HeaderTimeout, IdleTimeout: localIdleTimeout, MaxHeaderBytes: localHeaderBytesMax,
 	}
 	address := "http://" + at.String() + "/portal/"

@@ -37,8 +37,7 @@ func TestLocalPortalProxiesOnlyItsOwnRequests(t *testing.T) {
 	pool := x509.NewCertPool()
 	pool.AddCert(up.Certificate())
 	local := httptest.NewUnstartedServer(nil)
-	host := local.Listener.Addr().String()
-	local.Config.Handler = Local(SampleFiles(t), upstream, &tls.Config{RootCAs: pool, MinVersion: tls.VersionTLS12}, []string{host}, slog.New(slog.DiscardHandler))
+	local.Config.Handler = Local(SampleFiles(t), upstream, &tls.Config{RootCAs: pool, MinVersion: tls.VersionTLS12}, local.Listener.Addr(), slog.New(slog.DiscardHandler))
 	local.Start()
 	defer local.Close()
 	do := func(method, path string, header ...string) *http.Response {

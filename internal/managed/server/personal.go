@@ -50,11 +50,7 @@ func (s *Server) RunPersonal(ctx context.Context, name string, a model.Attachmen
 // keepPersonal makes web serve only the pages, and only to this account. They need no sign-in, so a web site whose
 // name leads to this address must not get them either.
 func keepPersonal(web *http.Server, pages http.Handler, at net.Addr) {
-	web.Handler = http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if !forward.Addressed(r, at) {
-			http.Error(w, "unknown host name: open the address that this process printed at its start", http.StatusMisdirectedRequest)
-			return
-		}
+	web.Handler = forward.IfAddressed(at, func(w http.ResponseWriter, r *http.Request) {
 		r.Header.Del("Authorization") // with a token, the portal would not check the origin
 		pages.ServeHTTP(w, r)
 	})

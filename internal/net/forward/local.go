@@ -46,6 +46,17 @@ func Addressed(r *http.Request, at net.Addr) bool {
 	return port == strconv.Itoa(own.Port) && (host == own.IP.String() || strings.EqualFold(host, "localhost"))
 }
 
+// IfAddressed serves pages only for the requests that are Addressed.
+func IfAddressed(at net.Addr, pages http.HandlerFunc) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if !Addressed(r, at) {
+			http.Error(w, "unknown host name: open the address that this process printed at its start", http.StatusMisdirectedRequest)
+			return
+		}
+		pages(w, r)
+	})
+}
+
 // Confine changes the header of a service's response. It has the proxy's origin, so it must never run as code.
 func Confine(h http.Header) {
 	h.Set("Content-Security-Policy", "sandbox; default-src 'none'")

@@ -21,11 +21,8 @@ type step struct{ from, to string }
 type Signed []step
 
 // ByMembers counts a keeper's signature as its member's.
-func ByMembers(tx tables.Reader) (Signed, error) { return signedIn(tx, "", tables.KeeperSuffix) }
-
-// signedIn reads each member's rows whose keys have these suffixes.
-func signedIn(tx tables.Reader, suffixes ...string) (Signed, error) {
-	counts, voters, err := countSigners(tx, suffixes...)
+func ByMembers(tx tables.Reader) (Signed, error) {
+	counts, voters, err := countSigners(tx, "", tables.KeeperSuffix)
 	var signed Signed
 	for s, count := range counts {
 		if count > voters/2 {
@@ -35,7 +32,8 @@ func signedIn(tx tables.Reader, suffixes ...string) (Signed, error) {
 	return signed, err
 }
 
-// countSigners returns how many voting members have signed each recovery, and how many there are.
+// countSigners returns how many voting members have signed each recovery, and how many there are. It reads each
+// member's rows whose keys have these suffixes.
 func countSigners(tx tables.Reader, suffixes ...string) (map[step]int, int, error) {
 	var voters []string
 	err := tables.EachJSON(tx, tables.Members, func(id string, info tables.MemberInfo) bool {
