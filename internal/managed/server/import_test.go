@@ -144,7 +144,7 @@ func TestImportLeavesNoSecretInPlainText(t *testing.T) {
 	u.must(json.Unmarshal(u.files["notifications"], &state))
 	u.must(u.start())
 	u.must(u.r.notifier.Send(notify.Notification{ID: "a", State: notify.Began})) // saves the secrets again
-	u.must(os.Remove(u.path("revoked"))) // fails unless it is empty
+	u.must(os.Remove(u.path("revoked")))                                         // fails unless it is empty
 	names, err := fs.Glob(os.DirFS(u.Data), "*")
 	u.must(err)
 	for _, name := range names {
