@@ -122,7 +122,7 @@ func (p *Plan) recoverable(service tables.ServiceInfo, state *kv.Tx) {
 		p.add(Members, "tokens", "the signing keys are in the table of CCF 4. Afterwards, propose set_jwt_public_signing_keys for each issuer without auto_refresh")
 	}
 	p.tokenIssuers(state)
-	p.add(Members, "certificates", "afterwards, renew those of the service and the nodes: by default they are valid for one day (docs/operate/nodes.md)")
+	p.add(Members, "certificates", "afterwards, renew those of the service and the nodes before they expire: CCF's sample configurations give them one day (docs/operate/nodes.md)")
 }
 
 // tokenIssuers reports the issuers for whose servers CCF 8 has trusted the host's roots.

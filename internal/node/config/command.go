@@ -34,8 +34,8 @@ type Start struct {
 	// Initial members, at least one.
 	Members              []MemberFiles
 	ServiceConfiguration ServiceConfiguration
-	// Validity of the service certificate, in days. Hint: members must renew the
-	// certificate before it expires; the default leaves one day.
+	// Validity of the service certificate, in days. A lower maximum in
+	// service_configuration also lowers the default.
 	InitialValidityDays int64
 	// Subject of the service certificate.
 	ServiceSubjectName string
@@ -174,6 +174,7 @@ func readStart(f *fields, s *Start) {
 		v.integer("recent_cose_proposals_window_size", &sc.RecentProposalsWindow, 1)
 		v.close()
 	}
+	s.InitialValidityDays = min(s.InitialValidityDays, s.ServiceConfiguration.MaximumServiceValidityDays)
 	f.integer("initial_service_certificate_validity_days", &s.InitialValidityDays, 1)
 	f.str("service_subject_name", &s.ServiceSubjectName, optional)
 	if v, ok := f.object("cose_signatures", optional); ok {

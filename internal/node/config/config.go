@@ -85,8 +85,8 @@ type NodeCertificate struct {
 	SubjectAltNames []string
 	// Elliptic curve of the node's key, and of the service's key that it creates.
 	CurveID string
-	// Validity of the certificate, in days. Hint: members must renew the certificate
-	// before it expires; the default leaves one day.
+	// Validity of the certificate, in days. On the first node of a new service, a lower
+	// maximum in service_configuration also lowers the default.
 	InitialValidityDays int64
 }
 

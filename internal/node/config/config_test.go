@@ -45,6 +45,28 @@ func TestParseSmallestHasDefaults(t *testing.T) {
 	}
 }
 
+func TestCertificatesLastAsLongAsMembersAllowByDefault(t *testing.T) {
+	const limits = `"service_configuration": {"recovery_threshold": 1, "maximum_node_certificate_validity_days": 20, "maximum_service_certificate_validity_days": 30}, `
+	const start = `"constitution_files"`
+	for name, tt := range map[string]struct {
+		text          string
+		node, service int64
+	}{
+		"no limits":     {smallest, 365, 365},
+		"lower limits":  {strings.Replace(smallest, start, limits+start, 1), 20, 30},
+		"chosen length": {strings.Replace(smallest, start, limits+`"initial_service_certificate_validity_days": 90, `+start, 1), 20, 90},
+	} {
+		c := mustParse(t, tt.text)
+		if c.NodeCertificate.InitialValidityDays != tt.node || c.Command.Start.InitialValidityDays != tt.service {
+			t.Errorf("%s: got %d and %d days, want %d and %d", name, c.NodeCertificate.InitialValidityDays, c.Command.Start.InitialValidityDays, tt.node, tt.service)
+		}
+	}
+	c := mustParse(t, strings.Replace(smallest, `"type": "Start"`, `"type": "Recover", "recover": {"previous_service_identity_file": "old.pem"}`, 1))
+	if c.NodeCertificate.InitialValidityDays != 365 || c.Command.Recover.InitialValidityDays != 365 {
+		t.Errorf("a recovery: got %d and %d days, want a year", c.NodeCertificate.InitialValidityDays, c.Command.Recover.InitialValidityDays)
+	}
+}
+
 func TestLoadReadsARenderedConfiguration(t *testing.T) {
 	c, err := Load("testdata/rendered_start.json", 0)
 	if err != nil {

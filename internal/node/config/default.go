@@ -2,7 +2,7 @@ package config
 
 import "time"
 
-// The defaults, which are the same as in CCF (CCF:
+// The defaults. Unless a comment says otherwise, they are the same as in CCF (CCF:
 // doc/host_config_schema/cchost_config.json, include/ccf/node/startup_config.h). Sizes are
 // in bytes.
 const (
@@ -10,9 +10,9 @@ const (
 	DefaultServiceSubjectName     = "CN=CCF Service"
 	DefaultNodeSubjectName        = "CN=CCF Node"
 	DefaultCurveID                = "Secp384R1"
-	// DefaultInitialValidityDays is short, because members renew certificates by proposal
-	// soon after the start.
-	DefaultInitialValidityDays   = 1
+	// DefaultInitialValidityDays is as long as a renewal. With CCF's single day, clients refuse
+	// a service on the day after its start or its recovery.
+	DefaultInitialValidityDays   = DefaultMaximumValidityDays
 	DefaultMaximumValidityDays   = 365
 	DefaultRecentProposalsWindow = 100 // number of proposals that are kept to detect replays
 

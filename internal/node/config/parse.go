@@ -55,6 +55,7 @@ func readConfig(f *fields, c *Config) {
 	if v, ok := f.object("command", required); ok {
 		readCommand(v, &c.Command)
 	}
+	c.NodeCertificate.InitialValidityDays = min(c.NodeCertificate.InitialValidityDays, c.Command.Start.ServiceConfiguration.MaximumNodeValidityDays)
 	if v, ok := f.object("node_certificate", optional); ok {
 		n := &c.NodeCertificate
 		v.str("subject_name", &n.SubjectName, optional)
