@@ -253,8 +253,9 @@ type BackupFetch struct {
 
 // FilesCleanup is which of its own files the node deletes.
 type FilesCleanup struct {
-	// Number of committed snapshots to keep in snapshots.directory. Without this key the
-	// node keeps all. Danger: without this key the disk fills up.
+	// Number of committed snapshots to keep in snapshots.directory. Without this key, the node
+	// removes only snapshots that it has written or fetched itself. Of those, it keeps the newest
+	// five, and older ones up to a total of 1 GiB.
 	SnapshotsMax int64
 	// Number of committed ledger files to keep in ledger.directory. An older file is deleted
 	// only if one of ledger.read_only_directories has an identical copy. Files from the node's newest

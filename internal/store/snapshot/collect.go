@@ -2,6 +2,7 @@ package snapshot
 
 import (
 	"errors"
+	"slices"
 	"time"
 
 	"synod"
@@ -16,17 +17,28 @@ const idleMin = 5 * time.Minute
 // read. Everybody can read them, and this must not fill the disk.
 const busyMax = 3
 
+// The limits of a node whose operator has chosen none. CCF keeps all snapshots, and its tools rely on that.
+// So small snapshots stay, but large ones cannot fill the disk.
+const (
+	ownCountMin = 5
+	ownSizeMax  = 1 << 30 // bytes
+)
+
 // Collect removes old committed snapshots from the main directory, and returns their paths.
 // It keeps the newest keep snapshots. Of the others, it keeps the newest busyMax that are
-// being read. If keep is 0, it removes nothing.
+// being read. If keep is 0, it removes only those that surplus returns.
 func (d *Dir) Collect(keep int) (removed []string, err error) {
 	found, err := d.list(d.cfg.Main, false)
-	if err != nil || keep <= 0 {
+	if err != nil {
 		return nil, err
 	}
 	sortBest(found)
+	unwanted := found[min(keep, len(found)):]
+	if keep == 0 {
+		unwanted = d.surplus(found)
+	}
 	busy := 0
-	for _, old := range found[min(keep, len(found)):] {
+	for _, old := range unwanted {
 		if d.isProtected(old.Name) {
 			continue
 		}
@@ -46,6 +58,23 @@ func (d *Dir) Collect(keep int) (removed []string, err error) {
 		}
 	}
 	return removed, nil
+}
+
+// surplus returns the snapshots that exceed both ownCountMin and ownSizeMax. found is sorted, best first.
+// Only the files that this Dir has published count. An operator has put the others there, perhaps as their only
+// copy, and their names prove nothing.
+func (d *Dir) surplus(found []Found) []Found {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	own := slices.DeleteFunc(slices.Clone(found), func(f Found) bool { return !d.own[f.Name] })
+	var size int64
+	for i, f := range own {
+		size += f.Size
+		if i >= ownCountMin && size > d.ownSizeMax {
+			return own[i:]
+		}
+	}
+	return nil
 }
 
 // Protect names the snapshot that has the only verified copy of the state before pruned ledger files. The Dir never

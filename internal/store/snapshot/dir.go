@@ -34,11 +34,13 @@ type Config struct {
 
 // Dir manages the snapshots of one node. It is safe for concurrent use.
 type Dir struct {
-	cfg Config
+	cfg        Config
+	ownSizeMax int64 // see surplus
 
 	mu        sync.Mutex
-	use       map[string]usage    // by path; guarded by mu
-	protected ledger.SnapshotName // see Protect; guarded by mu
+	use       map[string]usage             // by path; guarded by mu
+	protected ledger.SnapshotName          // see Protect; guarded by mu
+	own       map[ledger.SnapshotName]bool // see surplus; guarded by mu
 }
 
 // A usage records the readers of a file.
@@ -71,7 +73,7 @@ func OpenDir(cfg Config) (*Dir, error) {
 	if cfg.Now == nil {
 		cfg.Now = time.Now
 	}
-	d := &Dir{cfg: cfg, use: map[string]usage{}}
+	d := &Dir{cfg: cfg, ownSizeMax: ownSizeMax, use: map[string]usage{}, own: map[ledger.SnapshotName]bool{}}
 	if err := cfg.FS.MkdirAll(cfg.Main); err != nil {
 		return nil, ioError("mkdir", cfg.Main, err)
 	}

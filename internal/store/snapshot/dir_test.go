@@ -223,6 +223,37 @@ func TestCollectKeepsTheNewestAndReadOnlySnapshots(t *testing.T) {
 	}
 }
 
+func TestWithoutALimitOnlyOwnSnapshotsGoAndOnlyWhenTheyAreLarge(t *testing.T) {
+	disk := faultfs.New()
+	readable(disk)
+	foreign := []string{"main/snapshot_1_2.committed", "main/snapshot_98_99.committed"}
+	for _, path := range foreign {
+		disk.WriteFile(path, make([]byte, 100))
+	}
+	d := openDir(t, disk)
+	var own []string // newest first
+	for seqno := synod.SeqNo(20); seqno < 29; seqno++ {
+		name := ledger.SnapshotName{SeqNo: seqno, Evidence: seqno + 1, Committed: true}
+		disk.WriteFile("main/new", make([]byte, 10))
+		testkit.NoError(t, d.publish("main/new", name))
+		own = slices.Insert(own, 0, "main/"+name.String())
+	}
+	collect := func(want ...string) {
+		t.Helper()
+		removed, err := d.Collect(0)
+		if err != nil || !slices.Equal(removed, want) {
+			t.Errorf("with %d bytes: removed %q, want %q, %v", d.ownSizeMax, removed, want, err)
+		}
+	}
+	collect()
+	d.ownSizeMax = 80
+	collect(own[8])
+	d.ownSizeMax = 1
+	d.Protect(ledger.SnapshotName{SeqNo: 22, Evidence: 23, Committed: true})
+	collect(own[5], own[7])
+	collect()
+}
+
 // TestCollectBeingRead has somebody go on reading every snapshot that there ever was.
 func TestCollectBeingRead(t *testing.T) {
 	disk := faultfs.New()

@@ -144,5 +144,8 @@ func (d *Dir) publish(path string, name ledger.SnapshotName) error {
 	if err := d.cfg.FS.SyncDir(d.cfg.Main); err != nil {
 		return ioError("sync", d.cfg.Main, err)
 	}
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.own[name] = true
 	return nil
 }
