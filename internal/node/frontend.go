@@ -22,7 +22,6 @@ import (
 	"synod/internal/script/attestation"
 	"synod/internal/script/js"
 	"synod/internal/store/kv"
-	"synod/internal/store/tables"
 )
 
 func (n *Node) buildFrontend() error {
@@ -148,9 +147,7 @@ func (n *Node) effects(t app.Tx) *js.Effects {
 			}
 			return err
 		},
-		SetSealedResume: func(allowed bool) error {
-			return tables.PutJSON(tx, tables.SealedResume, tables.UnitKey(), tables.SealedResumePolicy{Allowed: allowed})
-		},
+		SetSealedResume: func(allowed bool) error { return n.gate.SetSealedResume(tx, allowed) },
 		LatestLedgerSecretSeqno: func() (synod.SeqNo, error) {
 			from, _ := n.gate.LedgerSecrets().Latest()
 			return from, nil

@@ -310,6 +310,26 @@ func provenBy(t *testing.T, sealed string, a *applicant) []byte {
 	return proof
 }
 
+// The host may have kept the sealed files.
+func TestEndOfSealedResumeReplacesTheLedgerSecret(t *testing.T) {
+	t.Parallel()
+	s := startSealing(t)
+	s.open()
+	s.allowSealing(false)
+	s.allowSealing(true)
+	sealed := s.wantSealed(0)
+	if sealed != 1 {
+		t.Errorf("the secret dates from %d, although no sealing has ended", sealed)
+	}
+	s.allowSealing(false)
+	s.allowSealing(true)
+	if s.wantSealed(0) == sealed {
+		t.Error("the secret in the earlier sealed files still encrypts new data")
+	}
+	testkit.NoError(t, s.stop())
+	s.wantGoverned()
+}
+
 // What cannot be resumed says why and what to do, and changes nothing.
 func TestSealedResumeRefuses(t *testing.T) {
 	tier.Check(t)

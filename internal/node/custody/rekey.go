@@ -31,6 +31,21 @@ func (g *Gate) RequestRekey(tx *kv.Tx) error {
 	return nil
 }
 
+// SetSealedResume records whether nodes may seal the keys. The host may have kept a copy of the sealed files, so the
+// end of sealing replaces the ledger secret, also on virtual nodes. If that is not possible yet, the rekey becomes due.
+func (g *Gate) SetSealedResume(tx *kv.Tx, allowed bool) error {
+	earlier, _, _ := tables.GetJSON[tables.SealedResumePolicy](tx, tables.SealedResume, tables.UnitKey()) // an unreadable row allows nothing
+	err := tables.PutJSON(tx, tables.SealedResume, tables.UnitKey(), tables.SealedResumePolicy{Allowed: allowed})
+	if err != nil || allowed || !earlier.Allowed || g.OnHardware() { // there, Amend sees a change of the rules
+		return err
+	}
+	if canRekey(tx) {
+		return g.RequestRekey(tx)
+	}
+	tx.Put(tables.RekeyDue, tables.UnitKey(), []byte("true"))
+	return nil
+}
+
 func isOpen(tx tables.Reader) bool {
 	info, _, err := tables.GetJSON[tables.ServiceInfo](tx, tables.Service, tables.UnitKey())
 	return err == nil && info.Status == tables.ServiceOpen

@@ -94,7 +94,7 @@ const (
 // the row of Raft.
 const (
 	Raft             = "public:synod.internal.raft"              // unit → RaftConfig json; members of the consensus group
-	RekeyDue         = "public:synod.internal.rekey_due"         // unit → true json; on hardware: a node has left or the rules have changed, and the primary still has to replace the ledger secret
+	RekeyDue         = "public:synod.internal.rekey_due"         // unit → true json; sealed resume has ended or, on hardware, a node has left or the rules have changed, and the primary still has to replace the ledger secret
 	NodeStarts       = "public:synod.internal.node_starts"       // node ID raw → seqno json; where the log of a node that joined from a snapshot begins; other nodes have no row
 	NodeStatements   = "public:synod.internal.node_statements"   // node ID raw → NodeStatement json; the transparent statement by which a node joined; other nodes have no row
 	NodeReaders      = "public:synod.internal.node_readers"      // node ID raw → true json; nodes that joined as read replicas, and never vote; other nodes have no row

@@ -27,8 +27,8 @@ func (t *transaction) checkRekey() {
 		sharesFor(after, shares) == nil && pastSecret(link) == nil && secretsFor(after, secrets) == nil
 }
 
-// ownRekey reports whether a table belongs to a rekey that a node on hardware adds without being
-// asked: to a change of the rules, or when a node leaves.
+// ownRekey reports whether a table belongs to a rekey that a node adds without being asked: to the end
+// of sealed resume and, on hardware, to any change of the rules, or when a node leaves.
 func (t *transaction) ownRekey(table string) bool {
 	return t.rekeyed && slices.Contains(rekeyTables, table) &&
 		slices.ContainsFunc(t.maps, func(m kv.MapWrites) bool { return tables.MayRekey(m.Name) })
