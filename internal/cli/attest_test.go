@@ -19,6 +19,7 @@ import (
 	"synod/internal/crypto/attest/snp"
 	"synod/internal/crypto/identity"
 	"synod/internal/lab/fakesnp"
+	"synod/internal/lab/testkit"
 	"synod/internal/lab/testkit/tier"
 	"synod/internal/node"
 	"synod/internal/node/config"
@@ -249,4 +250,22 @@ func TestSimulatedNodeVerifiesOnlyUnderTheTestRootAndItsPolicy(t *testing.T) {
 			t.Errorf("%s: got %s, want %s", name, got, tc.want)
 		}
 	}
+}
+
+// A file for a move to hardware also lists virtual code. That must not hide who has had the keys.
+func TestUnprovenOriginOfTheKeysPassesOnlyWithTheFlag(t *testing.T) {
+	s := openKeptService(t, "snp", constitutions.Default())
+	s.must(os.WriteFile("next.js", []byte(constitutions.Default()+"\n// next\n"), 0o600))
+	s.pass("set_constitution --arg constitution=@next.js")
+	s.run(0, "attest policy "+s.urls[0]+" --out policy.json", "")
+	s.run(0, "identity verify --policy policy.json", "\nverified: ")
+
+	var policy map[string]any
+	s.must(json.Unmarshal(testkit.Must(os.ReadFile("policy.json")), &policy))
+	delete(policy, "constitution_earlier")
+	policy["virtual"] = json.RawMessage(`{"host_data": [{"value": "` + strings.Repeat("0", 64) + `"}], "measurements": [{"value": "virtual"}]}`)
+	s.must(os.WriteFile("mixed.json", testkit.Must(json.Marshal(policy)), 0o600))
+	const unproven = "not verified: the origin of the keys is unproven: the constitution"
+	s.run(command.ExitUnverified, "identity verify --policy mixed.json", unproven)
+	s.run(0, "identity verify --policy mixed.json --allow-virtual", unproven)
 }

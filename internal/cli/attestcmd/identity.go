@@ -158,13 +158,11 @@ policy names the service, or you pass --consistency-only.
 The node returns fresh evidence: it contains a random nonce, or that of --nonce.
 
 Virtual nodes prove nothing about their machine or code. They are refused,
-unless --allow-virtual is set or the policy names virtual code. Without URL and
---policy, the command only checks whether the node belongs to the service of
---service-cert, and accepts virtual nodes. So does a trust file without code.
+unless --allow-virtual is set or the policy names virtual code.
 
-With --policy, a service is also refused if the origin of its keys is unproven:
-a virtual node, an earlier release, or code that the policy lacks has had them.
---allow-virtual accepts that too.
+A service on hardware is refused if the origin of its keys is unproven: a
+virtual node, an earlier release, or code that the policy lacks has had them.
+Only --allow-virtual accepts that.
 
 Each step is "ok", "failed", "not compared" (nothing to compare with) or
 "unproven" (no hardware proves it). Exit code 3: verification failed.
@@ -172,7 +170,7 @@ Each step is "ok", "failed", "not compared" (nothing to compare with) or
 ` + jsonFingerprint,
 		Example: `  synod attest policy https://127.0.0.1:8000 --out policy.json
   synod identity verify https://127.0.0.1:8000 --policy policy.json
-  synod identity verify --service-cert service_cert.pem`,
+  synod identity verify --service-cert service_cert.pem --allow-virtual`,
 		Args: command.Args(cobra.MaximumNArgs(1)),
 	}
 	p, n, e := command.NewPrinter(env, c), command.NewConn(env, c), newEvidenceFlags(env, c)
@@ -191,8 +189,6 @@ Each step is "ok", "failed", "not compared" (nothing to compare with) or
 			n.URL = a[0]
 		case !n.Given():
 			return client.ErrNoServiceCertificate
-		case policy == nil, command.IsTrustFile(policy) && !policy.NamesCode():
-			o.AllowVirtual = true
 		}
 		if n.ServiceCert == "" && !policy.NamesService() {
 			err = command.RefuseKeyless(cmd)
@@ -200,6 +196,7 @@ Each step is "ok", "failed", "not compared" (nothing to compare with) or
 		if err != nil {
 			return err
 		}
+		o.NeedsOrigin = true
 		o.Policy, err = followTrustFile(cmd.Context(), n)
 		if err != nil {
 			return err

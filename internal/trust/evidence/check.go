@@ -19,6 +19,8 @@ type Options struct {
 	Policy *Policy
 	// AllowVirtual accepts virtual evidence, which proves nothing.
 	AllowVirtual bool
+	// NeedsOrigin refuses keys of unproven origin whatever the policy says, unless AllowVirtual is set.
+	NeedsOrigin bool
 	// AllowOutOfDate accepts firmware on Intel TDX that is out of date, for callers that only ask what
 	// runs. If the policy names code, its grace period decides instead.
 	AllowOutOfDate bool

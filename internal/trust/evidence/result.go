@@ -97,8 +97,9 @@ func (r *Result) conclude(o *Options) {
 	origin := slices.IndexFunc(r.Steps, func(s Step) bool { return s.Name == stepOrigin && s.Result == Unproven })
 	switch {
 	case origin >= 0:
-		// Whoever accepts virtual nodes, or names no code, has not asked who has the keys.
-		r.Accepted, r.Hardware = o.AllowVirtual || !o.Policy.NamesCode() || o.Policy.Virtual != nil, false
+		// A client that accepts virtual nodes, or names no code, has not asked who has the keys.
+		hasAsked := o.NeedsOrigin || (o.Policy.NamesCode() && o.Policy.Virtual == nil)
+		r.Accepted, r.Hardware = o.AllowVirtual || !hasAsked, false
 		r.Verdict, r.Hint = "not verified: the origin of the keys is unproven: "+r.Steps[origin].Text, r.Steps[origin].Hint
 	case virtual && o.Policy != nil && o.Policy.Virtual != nil:
 		r.Accepted, r.Verdict = true, "not verified: "+nothing+"; accepted because the policy names this virtual code"
