@@ -43,7 +43,8 @@ On a terminal, it also asks before the last node with a part of the ledger leave
 
 For set_retention, --arg period=30d (or 7y) stands for period_seconds, and --arg
 before=2026-05-01 for up_to with the last transaction before that day, in UTC.
-It says what nodes would delete, and asks. A script needs --yes.
+Without a period, such a proposal keeps the one in force. The command says what
+nodes would delete, and asks. A script needs --yes.
 
 If the key is kept elsewhere, --cert and --digest-out write a request to be
 signed; see synod proposal submit.`,

@@ -64,6 +64,10 @@ func proposalFrom(env *command.Env, cmd *cobra.Command, a []string, action strin
 			return nil, fmt.Errorf("--arg %s: %w", name, err)
 		}
 	}
+	err := keepPeriod(cmd, action, values)
+	if err != nil {
+		return nil, err
+	}
 	body, err := client.ProposalBody(client.Action{Name: action, Args: values})
 	if err != nil {
 		return nil, err

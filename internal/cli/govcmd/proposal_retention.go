@@ -15,6 +15,7 @@ import (
 	"synod/internal/cli/command"
 	"synod/internal/member/propdiff"
 	"synod/internal/member/signedtime"
+	"synod/internal/node/nodewire"
 )
 
 // retentionArgument turns period=30d and before=DATE into the numbers that set_retention takes. It leaves all others as they are.
@@ -34,6 +35,33 @@ func retentionArgument(c *cobra.Command, action, name, value string) (string, st
 		return "up_to", seqno, err
 	}
 	return name, value, nil
+}
+
+// keepPeriod adds the period in force to the arguments of a single deletion. The action replaces the whole retention,
+// so members who vote to delete more would otherwise stop all later deletions.
+func keepPeriod(c *cobra.Command, action string, values map[string]any) error {
+	const period = "period_seconds"
+	_, hasPeriod := values[period]
+	if action != propdiff.RetentionAction || values["up_to"] == nil || hasPeriod {
+		return nil
+	}
+	if !command.ConnOf(c).Given() {
+		return command.Usagef(c, "--arg up_to: only the service knows whether a period is in force: name the service, or pass --arg period too")
+	}
+	add := func(ctx context.Context, _ *cobra.Command, cl *client.Client, _ string) (string, error) {
+		var state nodewire.NodeState
+		_, err := cl.Get(ctx, "/node/state", &state)
+		if err != nil {
+			return "", hint.Add(fmt.Errorf("read the period of retention: %w", err), "pass --arg period too, or --arg period_seconds=null for none")
+		}
+		if state.Retention != nil && state.Retention.PeriodSeconds > 0 {
+			values[period] = state.Retention.PeriodSeconds
+			c.PrintErrf("The proposal keeps the present period of %s. To end it, pass --arg period_seconds=null.\n", words.Period(state.Retention.PeriodSeconds))
+		}
+		return "", nil
+	}
+	_, err := command.Lookup(c, add, period)
+	return err
 }
 
 // parsePeriod returns seconds. It has no unit m, with which somebody who means months would keep only minutes.

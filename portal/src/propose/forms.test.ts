@@ -159,9 +159,23 @@ test('code is a digest of the right length', () => {
   expect(fill('set_tdx_grace_period', grace).actions[0]?.args).toEqual(grace)
 })
 
-test('a retention has only the argument that was chosen', () => {
+test('a retention has only the arguments that its form shows', () => {
   const args = (rule: string) => fill('set_retention', { rule, days: '30', up_to: '41' }).actions[0]?.args
-  expect(['period', 'cut', 'stop'].map(args)).toEqual([{ period_seconds: 2592000 }, { up_to: 41 }, {}])
+  expect(['period', 'cut', 'stop'].map(args)).toEqual([
+    { period_seconds: 2592000 },
+    { period_seconds: 2592000, up_to: 41 },
+    {},
+  ])
   expect(fill('set_retention', { rule: 'cut', up_to: '2.41' }).actions).toEqual([])
   expect(fill('set_retention', { rule: 'period' }).actions).toEqual([])
+})
+
+test('a single deletion keeps the period in force, unless its field is emptied', () => {
+  const cut = (period?: number, days?: string) =>
+    fill('set_retention', { rule: 'cut', up_to: '41', days }, { period }).actions[0]?.args
+  expect(cut(2592000)).toEqual({ period_seconds: 2592000, up_to: 41 })
+  expect(cut(3600)).toEqual({ period_seconds: 86400, up_to: 41 })
+  expect(cut(2592000, '')).toEqual({ up_to: 41 })
+  expect(cut()).toEqual({ up_to: 41 })
+  expect(cut(2592000, 'x')).toBeUndefined()
 })

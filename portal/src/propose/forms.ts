@@ -452,8 +452,8 @@ export const forms = {
         kind: 'text',
         name: 'days',
         label: 'Period in days',
-        hint: '2557 for seven years',
-        when: v => v.rule === 'period',
+        hint: '2557 for seven years. Without a period, later transactions stay',
+        when: v => v.rule !== 'stop',
       },
       {
         kind: 'text',
@@ -463,11 +463,14 @@ export const forms = {
         when: v => v.rule === 'cut',
       },
     ],
-    start: () => ({ rule: 'period' }),
+    // The action replaces the whole retention, so a single deletion repeats the period. Rounding up deletes less.
+    start: now => ({ rule: 'period', days: now.period ? String(Math.ceil(now.period / 86400)) : '' }),
     args(r) {
       const rule = r.text('rule')
-      if (rule === 'period') return { period_seconds: (r.whole('days', 1, 36600) ?? 0) * 86400 }
-      return rule === 'cut' ? { up_to: r.whole('up_to', 1, Number.MAX_SAFE_INTEGER) } : {}
+      const period = () => ({ period_seconds: (r.whole('days', 1, 36600) ?? 0) * 86400 })
+      if (rule === 'period') return period()
+      if (rule !== 'cut') return {}
+      return { ...r.optional('days', period), up_to: r.whole('up_to', 1, Number.MAX_SAFE_INTEGER) }
     },
   },
   set_constitution: {

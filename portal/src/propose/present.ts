@@ -15,6 +15,7 @@ export interface Party {
 
 export interface Present {
   identity?: string // the certificate of the service
+  period?: number // of retention, in seconds
   members?: Party[]
   users?: Party[]
   issuers?: Party[]
@@ -24,7 +25,7 @@ export interface Present {
   machines?: { chipIds?: string[]; platformFlags?: Record<string, boolean> } // where nodes on SEV-SNP may run
 }
 
-export type Part = Exclude<keyof Present, 'identity'>
+export type Part = Exclude<keyof Present, 'identity' | 'period'>
 
 const party = (id: string, certificate: string, data: unknown): Party => ({
   id,
@@ -77,5 +78,8 @@ export function usePresent(n: api.Network, wanted: Part[]) {
     machines: usePart(n.name, 'machines', wanted),
   }
   const parts = Object.fromEntries(Object.entries(reads).map(([part, q]) => [part, q.data]))
-  return { reads, present: { ...parts, identity: pin?.certificate } as Present }
+  return {
+    reads,
+    present: { ...parts, identity: pin?.certificate, period: n.status.retention?.periodSeconds } as Present,
+  }
 }
