@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"synod/client"
+	"synod/constitutions"
 	"synod/internal/cli/command"
 	"synod/internal/crypto/attest"
 	"synod/internal/crypto/attest/simulated"
@@ -143,4 +144,14 @@ func TestLostMarginIsReportedAndHoldsNothingBack(t *testing.T) {
 	if strings.Contains(refusal, "Quote") {
 		t.Errorf("after the alert's proposal: got %s, want that the evidence passes", refusal)
 	}
+}
+
+func TestRemovalThatLeavesNoSpareShareNeedsAChoice(t *testing.T) {
+	s := openKeptService(t, "virtual", constitutions.Default())
+	s.newShareHolder("m3")
+	s.run(0, "member add m3_cert.pem --encryption-key m3_enc_pubk.pem --as m0 --as m1", "")
+	s.run(0, "member activate --as m3", "")
+	remove := "member remove --as m0 --as m1 --as m2 " + idOfKey("m3")
+	s.run(1, remove, "One lost key can end this network(?s:.*)--recovery-threshold auto changes the recovery threshold from 3 to 2")
+	s.run(0, remove+" --recovery-threshold auto", `1 for recovery shares \(2 of 3 needed\)(?s:.*)removed by proposal`)
 }

@@ -217,6 +217,13 @@ func TestApproveOpensACopyThatLacksOnlyTransactions(t *testing.T) {
 	}
 }
 
+func TestApproveSignsNoCopyOfARunningServiceWithoutTheFlag(t *testing.T) {
+	l := newLineage(t)
+	l.beside("A", "copy")
+	l.run(command.ExitUnverified, approve+"--as m0 --as m1 --policy A.json --next-identity copy/cert.pem", "the original service still runs(?s:.*)--copy")
+	l.wantStatements(0)
+}
+
 func TestApproveOfARestoreWaitsForItsOffer(t *testing.T) {
 	const restore, waits = approve + "--replace-original --policy A.json --no-wait --as ", "waiting for the host at .* to offer the backup"
 	s := newKeptService(t, "virtual", "")
