@@ -138,7 +138,7 @@ func (s *story) theySetUpKeepers() {
 	for _, member := range []*machine{s.alice, s.carol} {
 		member.run(trustFile.shows(s.t, "synod trust write --policy trust.json --out trust.json") + " --url " + bank)
 		member.run(afterReboot.shows(s.t, "synod keeper setup --as member0 --dir keeper --url https://127.0.0.1:8000 "+
-			"--policy trust.json --host operator --max-proof-age 720h", "member0", member.Netns, "https://127.0.0.1:8000", bank) + " --wait 5s")
+			"--policy trust.json --host operator", "member0", member.Netns, "https://127.0.0.1:8000", bank) + " --wait 5s")
 		member.start("keeper", afterReboot.shows(s.t, "synod keeper run --dir keeper"))
 	}
 	status := afterReboot.shows(s.t, "synod keeper status --url https://127.0.0.1:8000 --policy trust.json", "https://127.0.0.1:8000", bank)

@@ -117,7 +117,7 @@ func (w *world) newKeysJoin() error {
 func (w *world) setUpKeeper(m *person) error {
 	w.kill(&m.keeper)
 	_, err := w.obey(m, "keeper", "setup", "--as", m.key, "--dir", m.keeperDir(), "--policy", trustFile, "--host", "operator",
-		"--max-proof-age", "720h", "--wait", "2s", "--timeout", "1m") // on a busy machine, a step can take longer than the usual ten seconds
+		"--wait", "2s", "--timeout", "1m") // on a busy machine, a step can take longer than the usual ten seconds
 	if err == nil {
 		m.keeperIsSetUp = true
 	}

@@ -16,7 +16,7 @@ func TestKeeperDecryptsThroughAKeyHelper(t *testing.T) {
 	s.must(os.Rename("m0_privk.pem", vault+"/sign.pem"))
 	s.must(os.Rename("m0_enc_privk.pem", vault+"/enc.pem"))
 	s.env["SYNOD_KEY_HELPER"] = fmt.Sprintf("'%s' '%s'", helper, vault)
-	s.run(0, "keeper setup --as m0 --dir k0 --timeout 1m --interval 1m --wait 0s --policy policy.json", "the keeper is ready")
+	s.run(0, "keeper setup --as m0 --dir k0 --timeout 1m --interval 1m --wait 0s --policy policy.json", "the keeper is ready(?s:.*)up to 24h after")
 	_, err := os.Stat("k0/member_enc_privk.pem")
 	if err == nil {
 		t.Error("the keeper still has a copy of the encryption key")

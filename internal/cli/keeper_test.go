@@ -127,8 +127,8 @@ func TestKeeperDemandsEachCondition(t *testing.T) {
 	stopOriginal()
 	s.holdsBack("^recovering.*down for 1h", "k0", "k1")
 
-	s.ahead = 27 * time.Hour
-	s.holdsBack("^blocked.*more than 24h", "k0")
+	s.ahead = 31 * 24 * time.Hour
+	s.holdsBack("^blocked.*more than 720h", "k0")
 	s.ahead = -time.Hour
 	s.holdsBack("^blocked.*its clock now shows an earlier time", "k0")
 
@@ -303,7 +303,7 @@ func TestKeeperAcceptsABackupFromBeforeItsTrustFile(t *testing.T) {
 func TestKeeperIsSetUpFromAFile(t *testing.T) {
 	s := openKeptService(t, "virtual", constitutions.Default())
 	s.run(0, "trust write --out A.json", "")
-	s.run(0, "keeper setup --as m0 --dir made --host m0_cert.pem --timeout 1m", `up to 24h after(?s:.*)--max-proof-age 720h`)
+	s.run(0, "keeper setup --as m0 --dir made --host m0_cert.pem --timeout 1m", "up to 720h after")
 	read := func(file string) []byte { return testkit.Must(os.ReadFile(file)) }
 	trust := pem.EncodeToMemory(&pem.Block{Type: "SYNOD TRUST FILE", Bytes: read("A.json")})
 	const passphrase = "0123-4567-89ab-cdef-0123-4567"
@@ -324,12 +324,12 @@ func TestKeeperIsSetUpFromAFile(t *testing.T) {
 	}
 	pin := s.env["SYNOD_SERVICE_CERT"]
 	s.env["SYNOD_SERVICE_CERT"] = ""
-	const setup = "keeper setup --dir k0 --host m0_cert.pem --timeout 1m --max-proof-age 720h --from "
+	const setup = "keeper setup --dir k0 --host m0_cert.pem --timeout 1m --max-proof-age 48h --from "
 	s.run(1, setup+"m0_cert.pem", "not a keeper's file")
 	s.run(1, setup+"signing.pem", "no keeper's key")
 	s.run(1, setup+"changed.pem", "somebody may have changed it")
 	s.run(1, setup+"plain.pem", "somebody may have changed it")
-	s.run(0, setup+"keeper.pem", "the keeper is ready(?s:.*)up to 720h after")
+	s.run(0, setup+"keeper.pem", "the keeper is ready(?s:.*)up to 48h after")
 	s.env["SYNOD_SERVICE_CERT"] = pin
 	s.run(0, "keeper revoke --as m0", "")
 	s.run(1, setup+"keeper.pem", "revoked or replaced")

@@ -138,11 +138,9 @@ export function approveOffer(url: string | undefined, by: Hosting, seats: string
   const hosts = files.map(file => ` --host ${quote(file)}`).join('')
   return command(`synod recovery approve --as key.pem --policy trust.json --url ${address(url)}${hosts}`)
 }
-// The limit for virtual nodes is VirtualProofAge in internal/base/reboot.
 function keeperSetup(flags: string, url: string | undefined, by: Hosting) {
   const host = by === 'operator' ? ' --host operator' : by === 'member' ? ' --host host_cert.pem' : ''
-  const age = by === 'hardware' ? '' : ' --max-proof-age 720h'
-  return command(`synod keeper setup ${flags} --dir keeper --url ${address(url)}${host}${age}`)
+  return command(`synod keeper setup ${flags} --dir keeper --url ${address(url)}${host}`)
 }
 export const setUpKeeper = (url: string | undefined, by: Hosting) =>
   keeperSetup('--as member0 --policy trust.json', url, by)

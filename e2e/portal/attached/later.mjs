@@ -92,7 +92,7 @@ export async function stalledMigration() {
 export async function recovery() {
   const { alice, bob, carol } = parties
   const { Dave: dave } = people
-  for (const p of [alice, bob]) await p.synod('keeper setup --dir keeper --wait 2s --interval 1s --max-proof-age 720h')
+  for (const p of [alice, bob]) await p.synod('keeper setup --dir keeper --wait 2s --interval 1s')
   for (const p of [alice, bob, department]) p.keeper = p.start('synod keeper run --dir keeper')
   await dave.go('Recovery')
   await dave.row('Running and up to date').nth(2).waitFor()

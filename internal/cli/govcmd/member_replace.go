@@ -11,7 +11,6 @@ import (
 	"synod"
 	"synod/client"
 	"synod/internal/base/hint"
-	"synod/internal/base/reboot"
 	"synod/internal/cli/command"
 	"synod/internal/cli/propose"
 	"synod/internal/member/activation"
@@ -234,7 +233,7 @@ func (r *memberReplace) decide(ctx context.Context, cl *client.Client, body []by
 	result := map[string]any{"proposal": prop, "transactionId": prop.TxID.String(), "oldMemberId": old.ID, "memberId": newID}
 	fmt.Fprintf(r.env.Stderr, "once the new key is in force, its member:\n"+
 		"  joins with it: synod member activate --as %s\n"+
-		"  replaces its keeper, which ends with the old key: %s\n", hint.Quote(r.newName()), reboot.KeeperSetupAnywhere)
+		"  replaces its keeper, which ends with the old key: synod keeper setup\n", hint.Quote(r.newName()))
 	if waits != nil {
 		return waits.Print(r.printer, result, "in force")
 	}

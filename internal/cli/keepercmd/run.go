@@ -17,7 +17,6 @@ import (
 	"synod"
 	"synod/client"
 	"synod/internal/base/hint"
-	"synod/internal/base/reboot"
 	"synod/internal/cli/command"
 	"synod/internal/cli/monitorcmd"
 	"synod/internal/consortium/delegation"
@@ -140,7 +139,6 @@ func samples(now delegation.State) []series.Sample {
 
 // remedyOf returns the step for the member of a blocked keeper.
 func remedyOf(out keeper.Outcome, dir, url string) string {
-	virtual := !out.Poll.Baseline.Anchor.Hardware
 	switch out.Remedy {
 	case delegation.RemedyAccept:
 		return "find the cause with the other members. If the cause is harmless, run synod keeper accept --dir " + hint.Quote(dir)
@@ -148,11 +146,11 @@ func remedyOf(out keeper.Outcome, dir, url string) string {
 		return fmt.Sprintf("ask the operator what has happened. To decide about the recovery yourself, run synod recovery approve --as MEMBER --url %s --anchor %s",
 			hint.Quote(cmp.Or(out.Address, url)), hint.Quote(keeper.AnchorFile(dir, out)))
 	case delegation.RemedySign:
-		return "agree with the other members which service to keep. To keep the running service, run synod trust sign, and then " + reboot.KeeperSetup("", virtual) + " with a new --dir"
+		return "agree with the other members which service to keep. To keep the running service, run synod trust sign, and then synod keeper setup with a new --dir"
 	case delegation.RemedyHelper:
 		return "find the cause with synod member check-key, as the user that runs the keeper. After a wrong PIN, restart the keeper"
 	case delegation.RemedySetup:
-		return "stop the keeper. If you still want a keeper, run " + reboot.KeeperSetup("", virtual) + " again; with a new member key, use a new --dir"
+		return "stop the keeper. If you still want a keeper, run synod keeper setup again; with a new member key, use a new --dir"
 	default:
 		return "make room on the disk of " + dir + ", or repair the file named in the keeper's warning. The keeper then continues by itself"
 	}

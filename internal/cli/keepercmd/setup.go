@@ -17,7 +17,6 @@ import (
 	"synod"
 	"synod/client"
 	"synod/internal/base/hint"
-	"synod/internal/base/reboot"
 	"synod/internal/cli/command"
 	"synod/internal/cli/monitorcmd"
 	"synod/internal/cli/propose"
@@ -71,7 +70,7 @@ type installed struct {
 func newSetup(env *command.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use: "setup --as MEMBER --dir DIR", Short: "Set up your keeper", Long: setupHelp,
-		Example: "  synod keeper setup --as keys/member0 --dir keeper --policy trust.json --host operator --max-proof-age " + reboot.VirtualProofAge,
+		Example: "  synod keeper setup --as keys/member0 --dir keeper --policy trust.json --host operator",
 		Args:    command.Args(cobra.NoArgs),
 	}
 	s := &setupCommand{memberCommand: newMemberCommand(env, c), options: dirFlag(env, c)}
@@ -83,6 +82,7 @@ func newSetup(env *command.Env) *cobra.Command {
 	f.StringArrayVar(&s.hosts, "host", nil, `certificate of a member who may sign the new key of a recovery on virtual nodes, or "operator"; may be repeated`)
 	f.DurationVar(&s.settings.Wait, "wait", keeper.DefaultWait, "approve a recovery only after the service has had no quorum for this time")
 	f.DurationVar(&s.settings.MaxProofAge, "max-proof-age", keeper.DefaultMaxProofAge, "approve a recovery only if the keeper has verified the service within this time")
+	f.Lookup("max-proof-age").DefValue = hours(keeper.DefaultMaxProofAge) + "; " + hours(keeper.VirtualMaxProofAge) + " on virtual nodes"
 	f.DurationVar(&s.settings.Interval, "interval", keeper.DefaultInterval, "pause between two polls")
 	f.StringVar(&s.encryptionKey, "encryption-key", "", "the member's private encryption key (default NAME_enc_privk.pem)")
 	f.StringVar(&s.from, "from", "", "a keeper's `file` from the portal, instead of --as")
@@ -162,6 +162,9 @@ func (s *setupCommand) dial(ctx context.Context) (context.Context, *client.Clien
 
 func (s *setupCommand) plan(ctx context.Context, cmd *cobra.Command, cl *client.Client) (plan keeper.Plan, err error) {
 	plan = keeper.Plan{Client: cl, Settings: s.settings}
+	if !cmd.Flags().Changed("max-proof-age") {
+		plan.Settings.MaxProofAge = 0 // the set-up chooses by the nodes' platform
+	}
 	plan.Policy, err = s.conn.ReadPolicy()
 	if err != nil {
 		return plan, err
@@ -253,20 +256,20 @@ func (s *setupCommand) show(plan keeper.Plan, out *keeper.Installed) error {
 %s
 %s
 next: keep the keeper running, for example with the systemd unit synod-keeper@.service, or with
-  synod keeper run --dir %s`, command.ShortID(string(plan.ID)), dir, result.text(), out.Summary, s.explainLimit(out), hint.Quote(dir))
+  synod keeper run --dir %s`, command.ShortID(string(plan.ID)), dir, result.text(), out.Summary, explainLimit(out.MaxProofAge), hint.Quote(dir))
 	return cmp.Or(err, failureOf(out.First, dir, s.conn.URL))
 }
 
 // explainLimit names the longest outage that needs no person.
-func (s *setupCommand) explainLimit(out *keeper.Installed) string {
-	limit := s.settings.MaxProofAge.String()
-	if s.settings.MaxProofAge%time.Hour == 0 {
-		limit = strings.TrimSuffix(limit, "0m0s")
+func explainLimit(limit time.Duration) string {
+	return fmt.Sprintf("the keeper approves a recovery for up to %s after it last verified the service (--max-proof-age).\n"+
+		"After a longer outage, you must approve: a host could have blocked the keeper, and dropped newer transactions", hours(limit))
+}
+
+// hours writes whole hours without their minutes and seconds.
+func hours(d time.Duration) string {
+	if d%time.Hour != 0 {
+		return d.String()
 	}
-	text := fmt.Sprintf("the keeper approves a recovery for up to %s after it last verified the service (--max-proof-age).\n"+
-		"After a longer outage, you must approve: a host could have blocked the keeper, and dropped newer transactions", limit)
-	if out.First.Poll.Baseline.Anchor.Hardware || s.settings.MaxProofAge != keeper.DefaultMaxProofAge {
-		return text
-	}
-	return text + ".\nThe host of virtual nodes can change their data anyway: to cover a weekend, repeat this command with --max-proof-age " + reboot.VirtualProofAge
+	return strings.TrimSuffix(d.String(), "0m0s")
 }

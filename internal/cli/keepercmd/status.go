@@ -11,7 +11,6 @@ import (
 	"synod/client"
 	"synod/internal/base/ctxtime"
 	"synod/internal/base/hint"
-	"synod/internal/base/reboot"
 	"synod/internal/cli/command"
 	"synod/internal/consortium/delegation"
 	"synod/internal/member/keeper"
@@ -50,7 +49,7 @@ command then marks the reports as unverified, and also exits with code 3.`,
 			return err
 		}
 		return hint.Add(command.Unverified(errors.New("too few keepers are running and up to date, so keepers could not open the service after a reboot")),
-			"members without a keeper run "+reboot.KeeperSetupAnywhere+". The other members read their keeper's log")
+			"members without a keeper run synod keeper setup. The other members read their keeper's log")
 	}
 	return c
 }

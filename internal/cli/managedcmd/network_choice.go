@@ -76,5 +76,5 @@ func (u *networkUp) keeperCommands(url, member, serviceCert string) (setup, run 
 	if !u.onHardware { // virtual nodes prove nothing, so the keeper needs the word of a host
 		flags += " --host operator"
 	}
-	return reboot.KeeperSetup(flags, !u.onHardware), "synod keeper run --dir " + dir
+	return "synod keeper setup " + flags, "synod keeper run --dir " + dir
 }

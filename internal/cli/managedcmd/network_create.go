@@ -110,7 +110,7 @@ activate finds it, and refuses a service that the server has founded otherwise.
 		}
 		cmd.PrintErr(explainChoice(made.Properties))
 		if made.Properties.AfterReboot == reboot.Keepers {
-			cmd.PrintErrln("When the network is open, each member runs " + reboot.KeeperSetupAnywhere + ". Until then, members must approve the recovery after a reboot.")
+			cmd.PrintErrln("When the network is open, each member runs synod keeper setup. Until then, members must approve the recovery after a reboot.")
 		}
 		return p.Line(made, "%s: %s%s", made.Name, made.Properties.state(), command.Prefixed(" at ", made.Properties.AppURI))
 	}

@@ -11,7 +11,6 @@ import (
 
 	"synod/client"
 	"synod/internal/base/hint"
-	"synod/internal/base/reboot"
 	"synod/internal/cli/activate"
 	"synod/internal/cli/command"
 	"synod/internal/cli/propose"
@@ -84,8 +83,7 @@ next: each host runs synod seat run, and each member sets up a keeper, as in
 }
 
 func (s *founding) keeperSetup() string {
-	flags := fmt.Sprintf("--as %s --dir keeper --policy %s --url %s", hint.Quote(s.as), hint.Quote(s.out), hint.Quote(s.reached))
-	return reboot.KeeperSetup(flags, s.virtual && s.policy == "")
+	return fmt.Sprintf("synod keeper setup --as %s --dir keeper --policy %s --url %s", hint.Quote(s.as), hint.Quote(s.out), hint.Quote(s.reached))
 }
 
 // run returns the fingerprint of the open service.

@@ -46,6 +46,9 @@ const (
 	DefaultInterval    = 5 * time.Second
 	DefaultTimeout     = 10 * time.Second
 	intervalMin        = 100 * time.Millisecond
+	// VirtualMaxProofAge is the default on virtual nodes. The limit bounds what a host can drop unseen, and the
+	// host of virtual nodes can change anything anyway. So there it need only outlast a long outage.
+	VirtualMaxProofAge = 30 * 24 * time.Hour
 )
 
 // Options says where a keeper runs.

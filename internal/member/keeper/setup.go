@@ -12,6 +12,7 @@ import (
 	"log/slog"
 	"os"
 	"slices"
+	"time"
 
 	"synod"
 	"synod/client"
@@ -61,6 +62,8 @@ type Installed struct {
 	First    Outcome // of the first round
 	Summary  *delegation.Summary
 	Warnings []string
+	// MaxProofAge is the setting, or the default for the nodes' platform.
+	MaxProofAge time.Duration
 }
 
 // setup is one call of Setup.
@@ -131,6 +134,10 @@ func (s *setup) checkService(ctx context.Context) error {
 			"in a managed network, pass --host operator. Otherwise, pass the certificate of the member who starts the nodes, as in --host member0_cert.pem")
 	}
 	s.settings.Hardware, s.settings.JoinPolicy = s.anchor.Hardware, s.anchor.Tables.JoinPolicy
+	if !s.anchor.Hardware {
+		s.settings.MaxProofAge = cmp.Or(s.plan.Settings.MaxProofAge, VirtualMaxProofAge)
+	}
+	s.out.MaxProofAge = s.settings.MaxProofAge
 	return nil
 }
 

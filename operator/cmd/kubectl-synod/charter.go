@@ -158,7 +158,7 @@ func (f *founder) explainChoice() string {
 	choice := reboot.Choice(f.manifest.network.Spec.AfterReboot)
 	text := choice.Explain("spec.afterReboot set to Keepers or SealedResume", !f.charter.Operator.Share)
 	if choice == reboot.Keepers {
-		text += "Members must approve the recovery after a reboot, until they have run " + reboot.KeeperSetup("", f.manifest.network.Spec.Pod.Attestation == nil) + ".\n"
+		text += "Members must approve the recovery after a reboot, until they have run synod keeper setup.\n"
 	}
 	return text
 }

@@ -15,7 +15,6 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/duration"
 
-	"synod/internal/base/reboot"
 	"synod/internal/managed/model"
 	"synod/operator/api/v1alpha1"
 )
@@ -221,7 +220,7 @@ func advice(n *v1alpha1.Network, c model.Condition) []string {
 	case "SurvivesReboot KeepersPending", "SurvivesReboot KeepersNotReady":
 		return []string{
 			"A member without a keeper runs, with their own keys and name:",
-			reboot.KeeperSetup(strings.TrimSpace(as)+" --dir keeper --policy trust.json"+host, n.Spec.Pod.Attestation == nil),
+			"synod keeper setup" + as + " --dir keeper --policy trust.json" + host,
 			"Each member keeps this running, outside this cluster:", "synod keeper run --dir keeper",
 		}
 	case "Available NoAnswer", "SurvivesReboot NotSealed":

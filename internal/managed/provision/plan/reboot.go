@@ -99,7 +99,7 @@ func survivesReboot(old []model.Condition, choice reboot.Choice, o Observed) []m
 		c.Reason = r.Outcome
 	case choice == reboot.Keepers && !o.Members.SetUp:
 		c.Reason = reasonWithoutKeepers(last, o.Now)
-		c.Message = "too few members have set up a keeper (" + reboot.KeeperSetupAnywhere + "), so "
+		c.Message = "too few members have set up a keeper (synod keeper setup), so "
 	case choice == reboot.Keepers:
 		c.Reason = model.ReasonKeepersNotReady
 	case !o.Sealing.Allowed:
