@@ -36,7 +36,7 @@ const usualMethods = ['GET', 'POST', 'PUT', 'PATCH', 'DELETE']
 function methodOf(method: string): string {
   if (usualMethods.includes(method)) return method
   if (!token.test(method)) throw new TypeError(`"${method}" is no name of a method`)
-  return /^(delete|get|head|options|post|put)$/i.test(method) ? method.toUpperCase() : method
+  return /^(delete|get|head|options|post|put|query)$/i.test(method) ? method.toUpperCase() : method
 }
 
 // A signal is made when it is first read.

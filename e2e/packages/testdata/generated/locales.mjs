@@ -64,13 +64,16 @@ function dateOptions(r) {
   };
 }
 const recentCLDR = () => Number(process.versions.cldr) >= 48;
+// If the options name no hour, Node.js 26 reads h11 as h12, and h24 as h23. A node follows ECMA-402 there.
+const withComparableCycle = (options) =>
+  options.hour || options.timeStyle || !["h11", "h24"].includes(options.hourCycle) ? options : { ...options, hourCycle: "h23" };
 const time = (r) => r.pick([r.int(-4e12, 4e12), r.int(0, 4e4) * 432e5, r.int(-8.7e15, 8.7e15)]);
 
 export const dates = {
   count: 500,
   floor: 0.55,
   // With two invalid arguments, versions of V8 differ in which they report.
-  input: (r) => [time(r), r.pick(["", "Date", "Time"]), ...(r.chance(0.8) ? ["en-US", dateOptions(r)] : [locale(r)])],
+  input: (r) => [time(r), r.pick(["", "Date", "Time"]), ...(r.chance(0.8) ? ["en-US", withComparableCycle(dateOptions(r))] : [locale(r)])],
   run: (at, part, locales, options) => new Date(at)[`toLocale${part}String`](locales, options),
 };
 
