@@ -42,7 +42,9 @@ func (f *follower) findRecovery(ctx context.Context, available *model.Condition)
 		waiting = *status.Waiting
 	}
 	waiting.People = !f.keepersReady || time.Since(waiting.Since) >= model.KeepersTime
-	waiting.Command = "synod recovery approve --as MEMBER --policy trust.json --url " + offers[0].url
+	// Of equal offers, keepers take that with the lowest key. If another one is longer, the command names it.
+	lowest := slices.MinFunc(offers, func(a, b offer) int { return strings.Compare(a.key, b.key) })
+	waiting.Command = "synod recovery approve --as MEMBER --policy trust.json --url " + lowest.url
 	waiting.Message = "hosts offer their ledgers, and the members' keepers approve the longest"
 	if waiting.People {
 		waiting.Message = "hosts offer their ledgers, and the members have to approve the longest"
