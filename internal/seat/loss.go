@@ -35,6 +35,14 @@ func (c *seenCommit) note(id synod.TxID) {
 	}
 }
 
+// keepUpTo forgets only what a recovery has lost: a withheld restore of the earlier key would drop the rest too.
+func (c *seenCommit) keepUpTo(last synod.TxID) {
+	c.SeqNo = min(c.SeqNo, last.SeqNo)
+	if c.SeqNo == 0 {
+		*c = seenCommit{}
+	}
+}
+
 var errLossNotApproved = errors.New("the node lacks committed transactions whose loss too few members have approved themselves. " +
 	"Either the service has gone on after they signed, or a clock is wrong. Only if members want that loss, restart this host with a trust file of that recovery")
 

@@ -92,3 +92,21 @@ func TestAHostComparesNoCommitsOfDifferentKeys(t *testing.T) {
 		t.Errorf("got %d, want the commit 50 of the restored service", h.state.Commit.SeqNo)
 	}
 }
+
+// Until the host has renewed its trust file, a restore of the earlier key still follows from that file.
+func TestAWithheldRestoreDoesNotCountAgainAfterARecovery(t *testing.T) {
+	own := fakeledger.New()
+	h := hostOf(t, own.ID)
+	h.trust = &evidence.Policy{Consortium: own.Consortium()}
+	withheld := own.Recovered().SignedBy(own.Members...)
+	h.state.Commit.note(own.Grow(3).Newest().TxID)
+	recovered := own.Recovered().SignedBy(own.Members...)
+	service := serve(t, recovered.ID, recovered.ServeHTTP)
+	testkit.NoError(t, h.checkSucceeds(t.Context(), service))
+	h.follow(service)
+	h.state.Commit.note(h.trust.Consortium.Floor.TxID)
+	err := h.checkSucceeds(t.Context(), serve(t, withheld.ID, withheld.ServeHTTP))
+	if !errors.Is(err, errLossNotApproved) {
+		t.Errorf("got %v, want that the host keeps the commits which the recovery has kept", err)
+	}
+}

@@ -60,7 +60,7 @@ func (h *host) follow(service *peer) {
 	slices.Sort(replaced)
 	h.state.Replaced = slices.Compact(replaced)
 	h.state.Service = service.key
-	h.state.Commit = seenCommit{}
+	h.state.Commit.keepUpTo(service.lastKept)
 	h.state.renewed = time.Time{}
 }
 

@@ -37,6 +37,7 @@ type peer struct {
 	replaces       []string   // the keys whose succession members have signed, if key follows from the trust file
 	lacksFloor     bool       // members have signed key, although its history lacks the floor of the trust file
 	isUnapproved   bool       // members have signed key, but not the loss of all that its history lacks
+	lastKept       synod.TxID // by the recovery that has made key, unless lacksFloor
 	commit         synod.TxID // zero unless the node has a quorum
 	tooOld         error      // the refusal of a node that has a quorum, but runs a release that is too old
 }
@@ -190,7 +191,7 @@ func (h *host) checkSucceeds(ctx context.Context, p *peer) error {
 	case err != nil:
 		return err
 	default:
-		p.replaces = key.Replaces
+		p.replaces, p.lastKept = key.Replaces, key.LastKept
 	}
 	return h.checkLossApproved(messages, p)
 }
