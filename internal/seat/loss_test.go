@@ -110,3 +110,18 @@ func TestAWithheldRestoreDoesNotCountAgainAfterARecovery(t *testing.T) {
 		t.Errorf("got %v, want that the host keeps the commits which the recovery has kept", err)
 	}
 }
+
+func TestOnlyATrustFileOfAnotherKeyMakesAHostForgetItsCommit(t *testing.T) {
+	own := fakeledger.New()
+	restored := own.Recovered().SignedBy(own.Members...)
+	for _, given := range []*fakeledger.Ledger{own.Copy(), restored} {
+		h := hostOf(t, own.ID)
+		h.state.Commit.note(own.Grow(3).Newest().TxID)
+		h.TrustFile = func() ([]byte, error) { return given.TrustFile(), nil }
+		testkit.NoError(t, h.adoptTrustFile())
+		hasForgotten, want := h.state.Commit.SeqNo == 0, given == restored
+		if hasForgotten != want {
+			t.Errorf("got the commit %d, want that the host forgets it: %t", h.state.Commit.SeqNo, want)
+		}
+	}
+}

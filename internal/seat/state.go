@@ -133,8 +133,9 @@ func (h *host) adoptTrustFile() error {
 	if slices.Contains(h.state.Replaced, key) {
 		return h.save()
 	}
-	h.state.Service = key
-	h.state.Commit = seenCommit{}
+	if key != h.state.Service {
+		h.state.Service, h.state.Commit = key, seenCommit{}
+	}
 	return h.saveTrust(policy)
 }
 
