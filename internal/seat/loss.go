@@ -72,8 +72,11 @@ func (h *host) stillCounts(s *succession.Signed, p *peer) bool {
 	case p.lacksFloor && key == p.key && s.Delegation != nil: // a keeper signs only if it knows of no loss
 		return false
 	}
-	seen := h.state.Commit
-	return s.LastKept.SeqNo >= seen.SeqNo || !s.CreatedAt.Before(seen.At.Add(-consentLasts))
+	seen, lasts := h.state.Commit, consentLasts
+	if s.Delegation != nil { // nor has it agreed that the service goes on, and loses more
+		lasts = 0
+	}
+	return s.LastKept.SeqNo >= seen.SeqNo || !s.CreatedAt.Before(seen.At.Add(-lasts))
 }
 
 // warnOfUnapproved says once why the host stays with a service that members have signed away.

@@ -203,7 +203,10 @@ func withResponses(t *testing.T, l *fakeledger.Ledger, bodies map[string]any) ht
 func TestAHostFollowsNoLossThatOnlyAKeeperHasSigned(t *testing.T) {
 	member := testkit.Must(identity.NewMember("member", identity.Secp256r1, time.Now()))
 	keeper := testkit.Must(identity.NewMember("keeper", identity.Secp256r1, time.Now()))
-	for grown, want := range map[int]bool{0: true, 3: false} {
+	for _, c := range []struct {
+		lost            int
+		isRenewed, want bool
+	}{{0, true, true}, {3, true, false}, {3, false, false}} {
 		own := fakeledger.New()
 		recovered := own.Recovered()
 		header := cose.GovHeader{MsgType: cose.MsgKeeper, CreatedAt: signedAt, Service: own.ID.Fingerprint()}
@@ -215,15 +218,20 @@ func TestAHostFollowsNoLossThatOnlyAKeeperHasSigned(t *testing.T) {
 		}
 		header = cose.GovHeader{MsgType: cose.MsgSuccession, CreatedAt: signedAt, Service: recovered.ID.Fingerprint(), Delegation: string(delegation)}
 		message := testkit.Must(cosetest.SignGov(keeper.Key, "any ID", header, testkit.Must(statement.Encode())))
-		file := own.Grow(grown).Consortium()
+		file := own.Consortium()
+		own.Grow(c.lost)
+		if c.isRenewed {
+			file = own.Consortium()
+		}
 		file.Members = []succession.Member{{Key: identity.ServiceKID(member.Key.Public()), Keeper: identity.ServiceKID(keeper.Key.Public())}}
 		file.Threshold = 1
 		h := hostOf(t, own.ID)
 		h.hasRenewed(t, file, time.Minute)
+		h.state.Commit.SeqNo = own.Newest().TxID.SeqNo
 		node := withResponses(t, recovered, map[string]any{succession.Path: map[string]any{"value": [][]byte{message}}})
 		err := h.checkSucceeds(t.Context(), serve(t, recovered.ID, node))
-		if (err == nil) != want {
-			t.Errorf("with %d lost writes, got %v, want that the host follows: %t", grown, err, want)
+		if (err == nil) != c.want {
+			t.Errorf("%+v: got %v", c, err)
 		}
 	}
 }
