@@ -267,3 +267,13 @@ func TestApproveOfARestoreCanBeRepeatedUntilItSucceeds(t *testing.T) {
 	l.run(0, restore+"m1", approved)
 	l.run(0, restore+"m0", approved)
 }
+
+func TestApproveOfARestoreIsForEachOfSeveralMembers(t *testing.T) {
+	const restore = approve + "--replace-original --policy A.json --next-identity B/cert.pem --no-wait --as "
+	l := newLineage(t)
+	l.reboot("A", "B")
+	l.run(0, restore+"m0 --as m1", approved)
+	l.run(command.ExitUndecided, restore+"m1 --as m0", "waiting for the host at .* to offer the backup")
+	l.run(0, restore+"m0 --as m2", hasSigned)
+	l.run(command.ExitUndecided, restore+"m2", "waiting for the host at .* to offer the backup")
+}

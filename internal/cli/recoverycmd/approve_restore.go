@@ -63,21 +63,21 @@ func (a *approveCommand) checkOpenIsRestore(ctx context.Context) error {
 		return err
 	}
 	key := a.attempt.result.ServiceKey
-	m := a.recordsOf(a.signers[0])
-	isUnfinished, err := m.IsNoted(ctx, key)
-	if err != nil {
-		return err
-	}
-	record, err := m.Record(ctx, key)
-	if err != nil {
-		return err
-	}
 	signed := candidate.SignaturesOf(messages, key, time.Now())
-	isUnsigned := !signed.ByMembers && !signed.ByKeepers
-	hasSigned := record != nil && len(record.Successions) > 0
-	isLate := signed.ByMembers && record == nil && a.lost != key || signed.Lately && !hasSigned
-	isRepeated := isUnfinished && signed.ByMembers
-	if !isUnsigned && !isLate && !isRepeated {
+	isDue := false
+	for _, signer := range a.signers {
+		m := a.recordsOf(signer)
+		isUnfinished, err := m.IsNoted(ctx, key)
+		if err != nil {
+			return err
+		}
+		record, err := m.Record(ctx, key)
+		if err != nil {
+			return err
+		}
+		isDue = isDue || a.hasYetToApprove(signed, record, isUnfinished)
+	}
+	if !isDue {
 		return waitsForRestore{a.conn.URL}
 	}
 	// A second restore may follow such a recovery at once.
@@ -88,13 +88,26 @@ func (a *approveCommand) checkOpenIsRestore(ctx context.Context) error {
 	return err
 }
 
+// hasYetToApprove is for one member, whose record of the open service may be nil.
+func (a *approveCommand) hasYetToApprove(signed candidate.Signatures, record *signing.Record, isUnfinished bool) bool {
+	isUnsigned := !signed.ByMembers && !signed.ByKeepers
+	hasSigned := record != nil && len(record.Successions) > 0
+	isLate := signed.ByMembers && record == nil && a.lost != a.attempt.result.ServiceKey || signed.Lately && !hasSigned
+	isRepeated := isUnfinished && signed.ByMembers
+	return isUnsigned || isLate || isRepeated
+}
+
 // noteRestore saves that the member has signed a restore, but has not seen it complete. Only then does a repeated command
 // take the open service for its restore, and not for the original of the next one.
 func (a *approveCommand) noteRestore(ctx context.Context) error {
 	if !a.replaceOriginal {
 		return nil
 	}
-	return a.recordsOf(a.signers[0]).Note(ctx, signing.Candidate{Key: a.attempt.result.ServiceKey})
+	var errs []error
+	for _, signer := range a.signers {
+		errs = append(errs, a.recordsOf(signer).Note(ctx, signing.Candidate{Key: a.attempt.result.ServiceKey}))
+	}
+	return errors.Join(errs...)
 }
 
 // waitsForHosts ends a round in which a restored service takes no writes, so that the original may still take them.
@@ -123,5 +136,9 @@ func (a *approveCommand) completeRestore(ctx context.Context) error {
 			return waitsForHosts{}
 		}
 	}
-	return a.recordsOf(a.signers[0]).Forget(ctx, a.attempt.result.ServiceKey)
+	var errs []error
+	for _, signer := range a.signers {
+		errs = append(errs, a.recordsOf(signer).Forget(ctx, a.attempt.result.ServiceKey))
+	}
+	return errors.Join(errs...)
 }
