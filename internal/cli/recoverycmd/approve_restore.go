@@ -93,7 +93,7 @@ func (a *approveCommand) hasYetToApprove(signed candidate.Signatures, record *si
 	isUnsigned := !signed.ByMembers && !signed.ByKeepers
 	hasSigned := record != nil && len(record.Successions) > 0
 	isLate := signed.ByMembers && record == nil && a.lost != a.attempt.result.ServiceKey || signed.Lately && !hasSigned
-	isRepeated := isUnfinished && signed.ByMembers
+	isRepeated := isUnfinished && signed.Lately
 	return isUnsigned || isLate || isRepeated
 }
 
