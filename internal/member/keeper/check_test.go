@@ -2,6 +2,7 @@ package keeper
 
 import (
 	"crypto/tls"
+	"encoding/json"
 	"errors"
 	"net/http/httptest"
 	"slices"
@@ -105,5 +106,29 @@ func TestOldProofCallsNobodyWhileTheServiceHasAQuorum(t *testing.T) {
 	err := k.help(t.Context(), &Outcome{})
 	if !errors.As(err, new(*refusal)) {
 		t.Errorf("without a quorum: got %v, want a refusal", err)
+	}
+}
+
+// The long limit is harmless only while the host can change the data anyway.
+func TestLimitForVirtualNodesEndsWithAMoveToHardware(t *testing.T) {
+	for name, tt := range map[string]struct {
+		wasHardware, isHardware bool
+		limit                   time.Duration
+		isRefused               bool
+	}{
+		"still virtual":      {limit: VirtualMaxProofAge},
+		"moved":              {isHardware: true, limit: VirtualMaxProofAge, isRefused: true},
+		"moved, own limit":   {isHardware: true, limit: 72 * time.Hour},
+		"chosen on hardware": {wasHardware: true, isHardware: true, limit: VirtualMaxProofAge},
+	} {
+		k := &Keeper{options: Options{Dir: t.TempDir()}, settings: &stored{Settings: Settings{MaxProofAge: tt.limit}, Hardware: tt.wasHardware}}
+		k.clock.proven = time.Now().Add(-48 * time.Hour)
+		out := &Outcome{Poll: monitor.Outcome{State: &monitor.State{}}}
+		testkit.NoError(t, json.Unmarshal([]byte(`{"seen": {}}`), out.Poll.State))
+		out.Poll.Baseline.Anchor.Hardware = tt.isHardware
+		err := k.help(t.Context(), out)
+		if errors.As(err, new(*refusal)) != tt.isRefused {
+			t.Errorf("%s, after two days: got %v, want refused: %t", name, err, tt.isRefused)
+		}
 	}
 }

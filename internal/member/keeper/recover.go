@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"net/http"
 	"slices"
+	"time"
 
 	"synod"
 	"synod/client"
@@ -54,7 +55,7 @@ func (k *Keeper) help(ctx context.Context, out *Outcome) error {
 		out.Reason = "enough nodes respond, but the keeper could not verify the service's history"
 		return k.options.forgetOffers() // it may commit more than they have
 	}
-	err := k.clock.checkAge(k.options.now(), k.settings.MaxProofAge)
+	err := k.clock.checkAge(k.options.now(), k.maxProofAge(out.Poll.State))
 	if err != nil {
 		return err
 	}
@@ -89,6 +90,15 @@ func (k *Keeper) help(ctx context.Context, out *Outcome) error {
 		failures = errors.Join(failures, err)
 	}
 	return failures
+}
+
+// maxProofAge returns the setting, unless that is the default for virtual nodes and the service has since moved to hardware.
+func (k *Keeper) maxProofAge(state *monitor.State) time.Duration {
+	isVirtualDefault := !k.settings.Hardware && k.settings.MaxProofAge == VirtualMaxProofAge
+	if isVirtualDefault && k.isOnHardware(state) {
+		return DefaultMaxProofAge
+	}
+	return k.settings.MaxProofAge
 }
 
 // candidates returns those that pass, in the order that all keepers prefer, and the failures of the others.
