@@ -48,6 +48,7 @@ func (d *Dir) Collect(keep int) (removed []string, err error) {
 		}
 		if ok {
 			removed = append(removed, old.Path)
+			d.disown(old.Name)
 		} else {
 			busy++
 		}
@@ -75,6 +76,13 @@ func (d *Dir) surplus(found []Found) []Found {
 		}
 	}
 	return nil
+}
+
+// disown follows a removal. If the name appears again, an operator has brought the file back.
+func (d *Dir) disown(name ledger.SnapshotName) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	delete(d.own, name)
 }
 
 // Protect names the snapshot that has the only verified copy of the state before pruned ledger files. The Dir never

@@ -252,6 +252,8 @@ func TestWithoutALimitOnlyOwnSnapshotsGoAndOnlyWhenTheyAreLarge(t *testing.T) {
 	d.Protect(ledger.SnapshotName{SeqNo: 22, Evidence: 23, Committed: true})
 	collect(own[5], own[7])
 	collect()
+	disk.WriteFile(own[8], make([]byte, 10)) // the operator brings it back from an archive
+	collect()
 }
 
 // TestCollectBeingRead has somebody go on reading every snapshot that there ever was.
