@@ -463,6 +463,7 @@ export const forms = {
         when: v => v.rule === 'cut',
       },
     ],
+    needs: ['period'],
     // The action replaces the whole retention, so a single deletion repeats the period. Rounding up deletes less.
     start: now => ({ rule: 'period', days: now.period ? String(Math.ceil(now.period / 86400)) : '' }),
     args(r) {

@@ -15,7 +15,7 @@ export interface Party {
 
 export interface Present {
   identity?: string // the certificate of the service
-  period?: number // of retention, in seconds
+  period?: number // of retention, in seconds; 0 for none
   members?: Party[]
   users?: Party[]
   issuers?: Party[]
@@ -25,7 +25,7 @@ export interface Present {
   machines?: { chipIds?: string[]; platformFlags?: Record<string, boolean> } // where nodes on SEV-SNP may run
 }
 
-export type Part = Exclude<keyof Present, 'identity' | 'period'>
+export type Part = Exclude<keyof Present, 'identity'>
 
 const party = (id: string, certificate: string, data: unknown): Party => ({
   id,
@@ -48,6 +48,8 @@ const readers: { [P in Part]: (n: string) => Promise<Present[P]> } = {
   threshold: async n =>
     (await api.node<{ configuration?: { recoveryThreshold: number } }>(n, 'gov/service/info')).body.configuration
       ?.recoveryThreshold ?? 0,
+  period: async n =>
+    (await api.node<{ retention?: { period_seconds?: number } }>(n, 'node/state')).body.retention?.period_seconds ?? 0,
   constitution: async n => String((await api.node<string>(n, 'gov/service/constitution')).body),
   machines: async n => (await api.node<{ snp?: Present['machines'] }>(n, 'gov/service/join-policy')).body.snp ?? {},
   async runtime(n) {
@@ -73,13 +75,11 @@ export function usePresent(n: api.Network, wanted: Part[]) {
     users: usePart(n.name, 'users', wanted),
     issuers: usePart(n.name, 'issuers', wanted),
     threshold: usePart(n.name, 'threshold', wanted),
+    period: usePart(n.name, 'period', wanted),
     runtime: usePart(n.name, 'runtime', wanted),
     constitution: usePart(n.name, 'constitution', wanted),
     machines: usePart(n.name, 'machines', wanted),
   }
   const parts = Object.fromEntries(Object.entries(reads).map(([part, q]) => [part, q.data]))
-  return {
-    reads,
-    present: { ...parts, identity: pin?.certificate, period: n.status.retention?.periodSeconds } as Present,
-  }
+  return { reads, present: { ...parts, identity: pin?.certificate } as Present }
 }
