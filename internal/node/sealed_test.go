@@ -330,6 +330,27 @@ func TestEndOfSealedResumeReplacesTheLedgerSecret(t *testing.T) {
 	s.wantGoverned()
 }
 
+// A service that is not open cannot rekey.
+func TestEndOfSealedResumeDuringARecoveryReplacesTheLedgerSecretAfterIt(t *testing.T) {
+	t.Parallel()
+	s := startSealing(t)
+	s.open()
+	s.allowSealing(true)
+	next := s.recover(false)
+	next.governed()
+	next.allowSealing(false)
+	next.reopen()
+	next.poll("the rekey", func() error {
+		_, report, err := governance.Directory(t.Context(), ledgercheck.Inspect, next.path("ledger"))
+		if err == nil && !slices.ContainsFunc(report.Events, func(e governance.Event) bool { return strings.Contains(e.What, "as was due") }) {
+			return errors.New("the audit shows none")
+		}
+		return err
+	})
+	testkit.NoError(t, next.stop())
+	next.wantGoverned()
+}
+
 // What cannot be resumed says why and what to do, and changes nothing.
 func TestSealedResumeRefuses(t *testing.T) {
 	tier.Check(t)
