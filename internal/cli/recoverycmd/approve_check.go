@@ -34,6 +34,7 @@ type attempt struct {
 	isRestore    bool // see awaitRestore
 	wasClosed    bool // the command has seen the recovery wait for votes or shares
 	noQuorum     bool // see checkQuorum
+	toldRefusal  bool // of the trust file, which each round finds again while a restore waits for the hosts
 	enoughShares bool
 	noProofSince time.Time // see waitsForProof
 	result       approval

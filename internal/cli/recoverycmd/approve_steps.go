@@ -181,7 +181,8 @@ func (a *approveCommand) afterOpening(ctx context.Context) error {
 		return err
 	case status.Recovery != nil && status.Recovery.Signed < status.Recovery.Needed:
 		return waitsForMembers{unsigned(status.Recovery.Missing)}
-	case status.Refusal != "":
+	case status.Refusal != "" && !a.attempt.toldRefusal:
+		a.attempt.toldRefusal = true
 		command.Warn(a.env, "%s does not accept the new key: %s. Save the new certificate with --out, and make a new trust file from it with synod trust write",
 			a.policyFile, status.Refusal)
 	}
