@@ -252,7 +252,7 @@ func TestApproveOfARestoreGivesUpTheKeyOfALaterRecovery(t *testing.T) {
 	l.run(0, approve+"--as m0 --as m1 --policy A.json --next-identity B/cert.pem", approved)
 	l.run(0, "trust write --policy A.json --out B.json", "")
 	l.reboot("backup", "C")
-	l.run(0, approve+"--as m0 --as m1 --policy A.json --next-identity C/cert.pem --accept-loss 1000 --replace-original", approved)
+	l.run(0, approve+"--as m0 --as m1 --policy A.json --next-identity C/cert.pem --accept-loss 1000 --replace-original", `(?s)it lacks at least \d+ transactions.*`+approved)
 	l.follows("A.json")
 	l.refuses("B.json", "members have restored a ledger from before a recovery")
 }

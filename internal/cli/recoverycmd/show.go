@@ -31,6 +31,9 @@ func (r *recoveryCheck) showLedger(v *recovery.Verdict) {
 		line += ", and the members, the rules, the application and the users are as you saw them last"
 	}
 	r.say("%s", line)
+	if v.Lost > 0 {
+		r.say("it lacks at least %s of the service that you know", command.Counted(v.Lost, "transaction"))
+	}
 	r.tell(v.Notices)
 }
 
