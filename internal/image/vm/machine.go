@@ -86,7 +86,8 @@ func (m Machine) Check() error {
 }
 
 // Args returns the arguments of QEMU. It writes the first serial port to file descriptor 3, and the second
-// to 4. Its monitor (QMP) is on standard input and output.
+// to 4. It writes the guest's frames to 5, and sends on only those that it reads from 6. Its monitor (QMP) is on
+// standard input and output.
 func (m Machine) Args() ([]string, error) {
 	if err := m.Check(); err != nil {
 		return nil, err
@@ -126,6 +127,8 @@ func (m Machine) Args() ([]string, error) {
 		// By default, QEMU pauses a machine when the host's disk is full. The node has to see the error.
 		"-blockdev", string(disk), "-device", "virtio-blk-pci,drive=data,werror=report,rerror=report"+virtio,
 		"-netdev", network, "-device", "virtio-net-pci,netdev=net,romfile="+virtio,
+		"-chardev", "file,id=sent,path=/dev/fd/5", "-chardev", "pipe,id=allowed,path=/dev/fd/6",
+		"-object", "filter-redirector,id=filter,netdev=net,queue=rx,outdev=sent,indev=allowed",
 		"-chardev", "file,id=log,path=/dev/fd/3", "-serial", "chardev:log",
 		"-chardev", "file,id=status,path=/dev/fd/4", "-serial", "chardev:status",
 		"-chardev", "stdio,id=monitor", "-mon", "chardev=monitor,mode=control",

@@ -18,6 +18,9 @@ func oddMachine() Machine {
 	}
 }
 
+// filterObject takes the frames that the user-mode network would receive.
+const filterObject = "filter-redirector,id=filter,netdev=net,queue=rx,outdev=sent,indev=allowed"
+
 // options returns the values of each of QEMU's options.
 func options(t *testing.T, m Machine) map[string][]string {
 	t.Helper()
@@ -45,7 +48,7 @@ func TestCommasStayText(t *testing.T) {
 	got := options(t, m)
 	wantOptions(t, got, map[string][]string{
 		"-name": {"guest=a,,debug-threads=on"}, "-kernel": {m.Kernel}, "-initrd": {m.Initrd}, "-append": {m.CommandLine},
-		"-netdev": {"user,id=net,ipv6=off,hostfwd=tcp:127.0.0.1:4711-:8000"}, "-accel": {TCG}, "-cpu": {"max,avx=off,avx2=off"}, "-bios": nil, "-object": nil,
+		"-netdev": {"user,id=net,ipv6=off,hostfwd=tcp:127.0.0.1:4711-:8000"}, "-accel": {TCG}, "-cpu": {"max,avx=off,avx2=off"}, "-bios": nil, "-object": {filterObject},
 	})
 	var disk struct{ Driver, Filename string }
 	if testkit.NoError(t, json.Unmarshal([]byte(got["-blockdev"][0]), &disk)); disk.Driver != "file" || disk.Filename != m.Disk {
@@ -63,6 +66,7 @@ func TestConfidentialMachineMeasuresItsKernelAndGetsTheHostData(t *testing.T) {
 		"-object": {
 			"memory-backend-memfd,id=ram,share=on,size=512M",
 			"sev-snp-guest,id=snp,policy=0x30000,cbitpos=51,reduced-phys-bits=1,kernel-hashes=on,host-data=+w" + strings.Repeat("A", 40) + "E=",
+			filterObject,
 		},
 	})
 	for _, device := range got["-device"] {

@@ -20,7 +20,7 @@ const (
 	statusLineMax = 256 << 10
 )
 
-// Options say where the output of a machine goes.
+// Options say where the output of a machine goes, and what the machine may reach.
 type Options struct {
 	// Log gets the lines of the first serial port, and QEMU's own messages. It must be safe for
 	// concurrent use.
@@ -30,6 +30,8 @@ type Options struct {
 	Certificate func(name string, content []byte) error
 	// Endorsement gets each file of the guest's launch.EndorsementsDir, for the disks of later machines. It may be nil.
 	Endorsement func(name string, content []byte)
+	// IsPeer reports whether the guest may connect to a TCP port of HostAddress. If it is nil, the guest reaches none.
+	IsPeer func(port int) bool
 }
 
 // Running is a machine that was started.
@@ -54,12 +56,12 @@ func Start(m Machine, o Options) (*Running, error) {
 		ended:  make(chan struct{}),
 		status: status{certificate: o.Certificate, endorsement: o.Endorsement},
 	}
-	for _, port := range []struct {
-		lineMax int
-		take    func([]byte)
-	}{
-		{logLineMax, func(line []byte) { _, _ = fmt.Fprintf(o.Log, "%s\n", line) }}, // a full disk must not block the guest
-		{statusLineMax, r.status.read},
+	log := func(line []byte) { _, _ = fmt.Fprintf(o.Log, "%s\n", line) } // a full disk must not block the guest
+	frames := make(chan []byte, framesMax)
+	for _, read := range []func(io.Reader){
+		func(from io.Reader) { readLines(from, logLineMax, log) },
+		func(from io.Reader) { readLines(from, statusLineMax, r.status.read) },
+		func(from io.Reader) { readFrames(from, frames) },
 	} {
 		from, to, err := os.Pipe()
 		if err != nil {
@@ -69,10 +71,21 @@ func Start(m Machine, o Options) (*Running, error) {
 		r.cmd.ExtraFiles = append(r.cmd.ExtraFiles, to)
 		// Goroutine: ends when QEMU has ended, or did not start. Wait waits for it.
 		r.running.Go(func() {
-			readLines(from, port.lineMax, port.take)
+			read(from)
 			_ = from.Close()
 		})
 	}
+	allowed, toQEMU, err := os.Pipe()
+	if err != nil {
+		return nil, err
+	}
+	defer allowed.Close() //nolint:errcheck // QEMU has its own copy
+	r.cmd.ExtraFiles = append(r.cmd.ExtraFiles, allowed)
+	// Goroutine: ends after the reader of the frames. Wait waits for it.
+	r.running.Go(func() {
+		passFrames(frames, toQEMU, o.IsPeer)
+		_ = toQEMU.Close()
+	})
 	if r.monitor, err = r.cmd.StdinPipe(); err != nil {
 		return nil, err
 	}

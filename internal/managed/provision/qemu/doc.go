@@ -10,7 +10,7 @@
 //	unpacked      exists once the disk's files were copied into the directory, after the machine's end
 //
 // Each machine has three forwarded ports of 127.0.0.1. It publishes the one for clients as 127.0.0.1, and the two
-// for other nodes as vm.HostAddress.
+// for other nodes as vm.HostAddress. Of the host's loopback ports, it reaches only those two of each node of its network.
 //
 // Invariants:
 //

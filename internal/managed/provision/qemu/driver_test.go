@@ -118,6 +118,24 @@ func TestMachineBootsAndStopsAtThePowerButton(t *testing.T) {
 	}
 }
 
+func TestPeersAreTheNodesOfTheSameNetwork(t *testing.T) {
+	r := newRig(t)
+	r.start(obedient)
+	first := &guest{home: filepath.Dir(r.file("0", machineFile))}
+	r.start(obedient)
+	later, err := readMachine(filepath.Dir(r.file("1", machineFile)))
+	testkit.NoError(t, err)
+	stranger := &guest{home: filepath.Join(r.dir, "networks", "shop", "nodes", "0")}
+	for _, port := range []int{later.Ports.Nodes, later.Ports.Joins} {
+		if !first.isPeer(port) || stranger.isPeer(port) {
+			t.Errorf("port %d is open to its network: %t, and to another: %t", port, first.isPeer(port), stranger.isPeer(port))
+		}
+	}
+	if first.isPeer(later.Ports.Main) {
+		t.Error("a port that no node calls is open")
+	}
+}
+
 func TestEndOfAMachineHasItsCause(t *testing.T) {
 	r := newRig(t)
 	for script, want := range map[string]string{

@@ -45,16 +45,13 @@ func Run(configFile string) int {
 
 func run(ctx context.Context, home string) (code int, err error) {
 	g := &guest{home: home}
-	text, err := os.ReadFile(filepath.Join(home, machineFile)) //nolint:gosec // the server's own directory
-	if err == nil {
-		err = json.Unmarshal(text, &g.spec)
-	}
+	g.spec, err = readMachine(home)
 	if err != nil {
 		return 1, err
 	}
 	late := time.NewTimer(bootTimeout)
 	defer late.Stop()
-	m, err := vm.Start(g.spec.Machine, vm.Options{Log: bootLog{os.Stdout, late}, Certificate: g.saveCertificate, Endorsement: g.saveEndorsement})
+	m, err := vm.Start(g.spec.Machine, vm.Options{Log: bootLog{os.Stdout, late}, Certificate: g.saveCertificate, Endorsement: g.saveEndorsement, IsPeer: g.isPeer})
 	if err != nil {
 		return 1, err
 	}
@@ -77,6 +74,14 @@ func run(ctx context.Context, home string) (code int, err error) {
 	return code, err
 }
 
+func readMachine(home string) (spec machineSpec, err error) {
+	text, err := os.ReadFile(filepath.Join(home, machineFile)) //nolint:gosec // the server's own directory
+	if err == nil {
+		err = json.Unmarshal(text, &spec)
+	}
+	return spec, err
+}
+
 // bootLog gives a machine more time for each line about progress: a node fetches and verifies its snapshot
 // before it writes its certificate.
 type bootLog struct {
@@ -96,6 +101,20 @@ type guest struct {
 	home   string
 	spec   machineSpec
 	booted atomic.Bool
+}
+
+// isPeer reports whether a port of the host belongs to a node of the same network. Nodes come and go while the machine
+// runs, so it reads their directories each time. After a failed read, TCP asks again.
+func (g *guest) isPeer(port int) bool {
+	nodes := filepath.Dir(g.home)
+	homes, _ := os.ReadDir(nodes)
+	for _, home := range homes {
+		spec, err := readMachine(filepath.Join(nodes, home.Name()))
+		if err == nil && (port == spec.Ports.Nodes || port == spec.Ports.Joins) {
+			return true
+		}
+	}
+	return false
 }
 
 func (g *guest) saveCertificate(name string, content []byte) error {
