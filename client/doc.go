@@ -25,5 +25,5 @@
 // Service, Client and Member are safe for concurrent use. The package starts no goroutine of its own.
 //
 // Reading order: client.go, request.go; for Connect service.go, trust.go, history.go, call.go,
-// proof.go; for members signer.go, governance.go.
+// proof.go; for members signer.go, governance.go, activate.go.
 package client

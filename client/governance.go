@@ -177,16 +177,6 @@ func (m *Member) Ack(ctx context.Context, stateDigest string) (synod.TxID, error
 	return resp.TxID, nil
 }
 
-// Activate makes an accepted member active: UpdateStateDigest, then Ack. It does not compare the service with
-// a charter, so a founder first runs synod charter check.
-func (m *Member) Activate(ctx context.Context) (synod.TxID, error) {
-	digest, err := m.UpdateStateDigest(ctx)
-	if err != nil {
-		return synod.TxID{}, err
-	}
-	return m.Ack(ctx, digest)
-}
-
 func (m *Member) proposal(ctx context.Context, path string, msg Message) (*Proposal, error) {
 	resp, err := m.send(ctx, path, msg)
 	if err != nil {

@@ -93,7 +93,7 @@ func TestGovernanceRequestsAreSignedByTheMember(t *testing.T) {
 	if _, err := m.Withdraw(t.Context(), "unknown"); !errors.As(err, &refused) || refused.Code != synod.CodeProposalNotFound {
 		t.Errorf("withdrawing nothing: %v", err)
 	}
-	if tx, err := m.Activate(t.Context()); err != nil || tx.SeqNo != 11 {
+	if tx, err := m.ActivateUnchecked(t.Context()); err != nil || tx.SeqNo != 11 {
 		t.Errorf("activate: %v, %v", tx, err)
 	}
 

@@ -220,7 +220,7 @@ func (s *service) activate(ctx context.Context, n *node) error {
 	return poll(ctx, waitTimeout, func() error {
 		return s.at(n, func(c *client.Client) error {
 			for _, signer := range s.signers {
-				if _, err := client.NewMember(c, signer).Activate(ctx); err != nil {
+				if _, err := client.NewMember(c, signer).ActivateUnchecked(ctx); err != nil {
 					return err
 				}
 			}

@@ -61,7 +61,7 @@ func TestManagedServiceRunsANetworkOfMachines(t *testing.T) {
 			UpgradeStrategy: model.Supervised, CertificateDays: 90,
 			Members: []model.Member{{Certificate: s.member.CertPEM, Tags: json.RawMessage(`{"identifier":"member0"}`)}},
 		}))
-		_, err := s.asMember().Activate(t.Context())
+		_, err := s.asMember().ActivateUnchecked(t.Context())
 		testkit.NoError(t, err)
 		s.until("the service is open", func(n model.Network) bool { return n.Status.ServiceStatus == "Open" })
 		s.request(http.MethodPut, "/app/account/alice", "")

@@ -253,7 +253,7 @@ func (w *seatWorld) write() (tx synod.TxID) {
 	signer, err := client.NewKeySigner([]byte(harness.ReadText(w.t, w.path("bob_cert.pem"))), []byte(harness.ReadText(w.t, w.path("bob_privk.pem"))))
 	testkit.NoError(w.t, err)
 	w.retry(func(ctx context.Context, cl *client.Client) error {
-		tx, err = client.NewBoundMember(cl, signer).Activate(ctx)
+		tx, err = client.NewBoundMember(cl, signer).ActivateUnchecked(ctx)
 		if err != nil {
 			return err
 		}

@@ -509,7 +509,7 @@ func (u *user) activate() {
 		u.t.Fatal(err)
 	}
 	defer c.Close()
-	if _, err := client.NewMember(c, u.member.signer(u.t)).Activate(u.t.Context()); err != nil {
+	if _, err := client.NewMember(c, u.member.signer(u.t)).ActivateUnchecked(u.t.Context()); err != nil {
 		u.t.Fatal(err)
 	}
 }

@@ -485,7 +485,7 @@ func (s *service) trust(p *process) {
 
 func (s *service) open() {
 	s.t.Helper()
-	if _, err := s.member().Activate(s.t.Context()); err != nil {
+	if _, err := s.member().ActivateUnchecked(s.t.Context()); err != nil {
 		s.t.Fatal(err)
 	}
 	s.pass("transition_service_to_open", object{"next_service_identity": string(s.dial(s.nodes[0]).ServiceCertificate())})

@@ -54,7 +54,7 @@ func takenFromHost(t *testing.T, rules string) (s, copied *service) {
 	s.pass(add...)
 	s.members = members
 	for i := range members {
-		_, err := s.member(i).Activate(t.Context())
+		_, err := s.member(i).ActivateUnchecked(t.Context())
 		testkit.NoError(t, err)
 	}
 	s.pass(append(handOver, client.Action{Name: "set_recovery_threshold", Args: object{"recovery_threshold": 2}})...)

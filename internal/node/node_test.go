@@ -449,7 +449,7 @@ func (s *service) open() {
 	s.t.Helper()
 	s.governed()
 	for i := range s.members {
-		if _, err := s.member(i).Activate(s.t.Context()); err != nil {
+		if _, err := s.member(i).ActivateUnchecked(s.t.Context()); err != nil {
 			s.t.Fatalf("activate member %d: %v", i, err)
 		}
 	}

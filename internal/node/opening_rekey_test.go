@@ -30,7 +30,7 @@ func TestSharesFromBeforeTheOpeningOpenNoData(t *testing.T) {
 			s.launch(s.startCommand(), s.directories())
 			s.governed()
 			for i := range s.members {
-				_, err := s.member(i).Activate(t.Context())
+				_, err := s.member(i).ActivateUnchecked(t.Context())
 				testkit.NoError(t, err)
 			}
 			s.pass(append(c.before, client.Action{Name: "set_user", Args: object{"cert": s.user.CertPEM}})...)
@@ -86,7 +86,7 @@ func TestSharesOfFailedProposalOpenNoData(t *testing.T) {
 	s.launch(s.startCommand(), s.directories())
 	s.governed()
 	for i := range s.members {
-		_, err := s.member(i).Activate(t.Context())
+		_, err := s.member(i).ActivateUnchecked(t.Context())
 		testkit.NoError(t, err)
 	}
 	honest, err := os.ReadFile(s.path("constitution.js"))

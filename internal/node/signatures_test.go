@@ -179,7 +179,7 @@ func TestCOSEOnlyStateDigest(t *testing.T) {
 	seen := map[string]bool{}
 	for range 2 {
 		s.put(s.nodes[0], 1, "another state")
-		if _, err := s.member(0).Activate(t.Context()); err != nil {
+		if _, err := s.member(0).ActivateUnchecked(t.Context()); err != nil {
 			t.Fatal(err)
 		}
 		digest := s.decoded(s.nodes[0], fmt.Sprintf("/gov/members/state-digests/%s?api-version=2024-07-01", string(s.member(0).ID())))

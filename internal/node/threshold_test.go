@@ -45,7 +45,7 @@ func (g growing) admission(i int) client.Action {
 func (g growing) activate(i int) {
 	g.t.Helper()
 	g.members = g.all[:max(i+1, len(g.members))]
-	_, err := g.member(i).Activate(g.t.Context())
+	_, err := g.member(i).ActivateUnchecked(g.t.Context())
 	testkit.NoError(g.t, err)
 }
 

@@ -78,7 +78,7 @@ func TestJoinWhileOpening(t *testing.T) {
 
 	// Members can name a node before the service opens.
 	for i := range s.members {
-		if _, err := s.member(i).Activate(t.Context()); err != nil {
+		if _, err := s.member(i).ActivateUnchecked(t.Context()); err != nil {
 			t.Fatal(err)
 		}
 	}

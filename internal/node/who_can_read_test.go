@@ -156,7 +156,7 @@ func TestWhoCanReadFollowsTheSharesOnHardware(t *testing.T) {
 	s.pass(client.Action{Name: "set_recovery_threshold", Args: object{"recovery_threshold": 2}})
 	s.wantReadersText("One party alone can open the private data")
 	s.pass(s.setAgain(1, shareKeys()[1].public))
-	testkit.Must(s.member(1).Activate(t.Context()))
+	testkit.Must(s.member(1).ActivateUnchecked(t.Context()))
 	s.wantReadersText("All data: any 2 of", "One party alone can open earlier data", "earlier key, from transaction 1 to")
 
 	s.pass(client.Action{Name: "set_member", Args: object{
@@ -164,7 +164,7 @@ func TestWhoCanReadFollowsTheSharesOnHardware(t *testing.T) {
 		"recovery_role": "Owner", "member_data": object{"is_operator": true, tables.HiddenMark: true},
 	}})
 	s.wantReadersText("all members are active: the operator alone")
-	testkit.Must(s.member(2).Activate(t.Context()))
+	testkit.Must(s.member(2).ActivateUnchecked(t.Context()))
 	s.wantReadersText("The operator can read the private data.", "All data: the operator alone; or member")
 	s.pass(client.Action{Name: "remove_member", Args: object{"member_id": s.member(2).ID()}})
 	s.members = s.members[:2]

@@ -209,7 +209,7 @@ func (h *host) activate(ctx context.Context, cl *client.Client) error {
 	if tables.MemberStatus(own.Status) == tables.MemberActive {
 		return nil
 	}
-	tx, err := h.member(cl).Activate(ctx)
+	tx, err := h.member(cl).ActivateUnchecked(ctx)
 	if err != nil {
 		return fmt.Errorf("activate the host: %w", err)
 	}

@@ -44,7 +44,7 @@ func TestLedgerKeepsItsEntries(t *testing.T) {
 	})
 	s.whole(v.name)
 	v.routed()
-	if _, err := v.as(0).Activate(t.Context()); err != nil {
+	if _, err := v.as(0).ActivateUnchecked(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 	s.condition(v.name, "Available")

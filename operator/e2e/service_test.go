@@ -78,7 +78,7 @@ func (s fixture) openWith(meta metav1.ObjectMeta, spec v1alpha1.NetworkSpec, mem
 	v := service{fixture: s, name: name, members: members}
 	v.routed()
 	for i := range members {
-		if _, err := v.as(i).Activate(s.t.Context()); err != nil {
+		if _, err := v.as(i).ActivateUnchecked(s.t.Context()); err != nil {
 			s.t.Fatal(err)
 		}
 	}

@@ -61,7 +61,7 @@ func start(t *testing.T, constitution string) *service {
 	node := harness.StartNode(t, harness.Bin("synod-node"), s.dir, cfg)
 	s.url = node.AwaitRoute(t, "/gov/service/info?api-version=2024-07-01")
 	for name := range s.members {
-		if _, err := s.member(name).Activate(t.Context()); err != nil {
+		if _, err := s.member(name).ActivateUnchecked(t.Context()); err != nil {
 			t.Fatalf("%s cannot become active: %v", name, err)
 		}
 	}

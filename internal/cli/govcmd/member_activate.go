@@ -142,7 +142,7 @@ func (a *memberActivate) run(cmd *cobra.Command) error {
 	}
 	raise := planRaise(ctx, a.env, cmd, cl, members)
 	for _, m := range members {
-		id, err := m.Activate(ctx)
+		id, err := m.ActivateUnchecked(ctx)
 		if err != nil {
 			return err
 		}

@@ -270,7 +270,7 @@ func (u *networkUp) open(ctx context.Context, cl *armclient.Client, net *network
 	if err := command.Save(u.env.Stderr, serviceCert, []byte(net.Properties.ServiceCertificate)); err != nil {
 		return err
 	}
-	tx, err := m.Activate(ctx)
+	tx, err := m.ActivateUnchecked(ctx)
 	if err != nil {
 		return fmt.Errorf("activate the member: %w", err)
 	}

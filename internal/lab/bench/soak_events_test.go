@@ -78,7 +78,7 @@ func (s *soak) changeMembers() {
 	_, public, err := identity.NewEncryptionKey()
 	s.must(err)
 	s.decide("set_member", object{"cert": m.CertPEM, "encryption_pub_key": public})
-	_, err = client.NewMember(s.lab.Client, signer).Activate(s.t.Context())
+	_, err = client.NewMember(s.lab.Client, signer).ActivateUnchecked(s.t.Context())
 	s.must(err)
 	if s.guest != "" {
 		s.decide("remove_member", object{"member_id": s.guest})

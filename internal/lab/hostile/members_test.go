@@ -97,7 +97,7 @@ func (w *world) startService(p *process, constitution string, holders []*person)
 	}
 	return errors.Join(w.with(p, func(ctx context.Context, c *client.Client) (err error) {
 		for _, m := range people {
-			_, failed := client.NewMember(c, m.signer).Activate(ctx)
+			_, failed := client.NewMember(c, m.signer).ActivateUnchecked(ctx)
 			err = errors.Join(err, failed)
 		}
 		return err

@@ -168,7 +168,7 @@ func startCommand(p *process, members []genesis.Member, constitution string, thr
 }
 
 func (n *network) activateOperator(s *service) {
-	_, err := client.NewMember(s.direct, n.operator.signer).Activate(n.ctx)
+	_, err := client.NewMember(s.direct, n.operator.signer).ActivateUnchecked(n.ctx)
 	n.must("the operator activates", err)
 }
 
@@ -202,7 +202,7 @@ func (n *network) activate(s *service, m *person, file []byte) error {
 		return err
 	}
 	member := n.recordsOf(m, c)
-	if _, err := member.Signer.Activate(n.ctx); err != nil {
+	if _, err := member.Signer.ActivateUnchecked(n.ctx); err != nil {
 		return err
 	}
 	if err := n.settle(s.process); err != nil {

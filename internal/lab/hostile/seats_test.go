@@ -288,7 +288,7 @@ func (h *hosted) achieve(aim func(tables.Reader) bool, step func() error) error 
 
 func (h *hosted) activate(who *person) error {
 	return h.decide(func(ctx context.Context, c *client.Client) error {
-		_, err := client.NewMember(c, who.signer).Activate(ctx)
+		_, err := client.NewMember(c, who.signer).ActivateUnchecked(ctx)
 		return err
 	})
 }

@@ -57,7 +57,7 @@ func (c *Consortium) Activate(ctx context.Context, n *Node) error {
 		// Goroutines: one for each member. The caller waits.
 		tasks.Go(func() {
 			err := onceStarted(ctx, n, func() error {
-				_, err := m.Activate(ctx)
+				_, err := m.ActivateUnchecked(ctx)
 				return err
 			})
 			if err != nil {

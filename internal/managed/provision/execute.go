@@ -77,7 +77,7 @@ func (w *worker) takeStep(ctx context.Context, s plan.Step) error {
 	node := map[string]any{"node_id": s.NodeID}
 	switch s.Kind {
 	case plan.StepActivate:
-		tx, err := op.Member(c).Activate(ctx)
+		tx, err := op.Member(c).ActivateUnchecked(ctx)
 		if err != nil {
 			return err
 		}

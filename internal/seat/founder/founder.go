@@ -175,7 +175,7 @@ func (f *Founder) activate(ctx context.Context) error {
 	}
 	var tx synod.TxID
 	for _, m := range append(f.ownHost(), client.NewMember(f.client, f.Signer)) {
-		tx, err = m.Activate(ctx)
+		tx, err = m.ActivateUnchecked(ctx)
 		if err != nil {
 			return err
 		}
