@@ -26,8 +26,10 @@ it through failures, and waits for commit. It verifies the receipt, and that the
 service continues the history in the state file.
 
 With a trust file (--policy), it goes on after each recovery that members have
-signed. Until they have, requests wait, and then fail with the reason. A proxy
-that starts during a recovery waits for its end, unless you pass --timeout.
+signed. Until they have, requests wait, and then fail with the reason.
+
+If the nodes are down or being recovered when the proxy starts, it refuses
+requests until it has verified the service. With --timeout, it exits instead.
 
 The response to a write has the transaction ID in x-ms-ccf-transaction-id, the
 receipt in x-synod-cose-receipt (base64), and x-synod-claims-digest. If a check
@@ -127,12 +129,8 @@ func (f *flags) run(ctx context.Context, env *command.Env, p *command.Printer) e
 		}
 		go func() { ended <- forward.Serve(ctx, listener, server) }()
 	})
-	policy, err := f.files.ReadPolicy()
-	if err != nil {
-		return err
-	}
-	if f.waits && command.IsTrustFile(policy) {
-		h.service, err = h.connectAfterRecovery(ctx, connect, serve)
+	if f.waits {
+		h.service, err = h.awaitService(ctx, connect, serve)
 	} else {
 		h.service, err = connect(ctx)
 	}
