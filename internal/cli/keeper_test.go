@@ -418,3 +418,20 @@ func TestRevokedKeeperCallsItsMember(t *testing.T) {
 		t.Errorf("got exit code %d and %s, want 0 and the state", code, metrics)
 	}
 }
+
+func TestKeepersWaitIsComparedWithTheLimitOfItsPlatform(t *testing.T) {
+	const setup = "keeper setup --as m0 --dir k0 --host m0_cert.pem --policy A.json --wait 48h"
+	t.Run("virtual", func(t *testing.T) {
+		s := openKeptService(t, "virtual", constitutions.Default())
+		s.run(0, "trust write --out A.json", "")
+		s.run(command.ExitUsage, setup+" --max-proof-age 24h", "could never act")
+		s.run(0, setup, "up to 720h after")
+	})
+	t.Run("hardware", func(t *testing.T) {
+		s := openKeptService(t, "snp", constitutions.Default())
+		s.pass("set_bound_shares --arg bound=true")
+		s.run(0, "attest policy "+s.urls[0]+" --out A.json", "")
+		s.run(1, setup, "is 24h0m0s.*could never act")
+		s.run(0, setup+" --max-proof-age 72h", "up to 72h after")
+	})
+}

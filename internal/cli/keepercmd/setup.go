@@ -135,6 +135,9 @@ func (s *setupCommand) checkFlags(cmd *cobra.Command) error {
 	if cmd.Flags().Changed("timeout") {
 		s.settings.Timeout = s.conn.Timeout
 	}
+	if !cmd.Flags().Changed("max-proof-age") {
+		s.settings.MaxProofAge = keeper.VirtualMaxProofAge // the longer default, because only the set-up learns the nodes' platform
+	}
 	err := s.settings.Check()
 	if err != nil {
 		return command.Usagef(cmd, "%w", err)

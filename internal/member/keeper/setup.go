@@ -86,7 +86,7 @@ func Setup(ctx context.Context, o Options, plan Plan) (*Installed, error) {
 		plan.ID = plan.Member.ID()
 	}
 	s := &setup{Options: o, plan: plan, settings: stored{Settings: plan.Settings}}
-	s.settings.MaxProofAge = cmp.Or(s.settings.MaxProofAge, DefaultMaxProofAge)
+	s.settings.MaxProofAge = cmp.Or(s.settings.MaxProofAge, VirtualMaxProofAge) // checkService lowers this default on hardware
 	s.settings.Interval = cmp.Or(s.settings.Interval, DefaultInterval)
 	s.settings.Timeout = cmp.Or(s.settings.Timeout, DefaultTimeout)
 	err := s.settings.Check()
@@ -134,11 +134,11 @@ func (s *setup) checkService(ctx context.Context) error {
 			"in a managed network, pass --host operator. Otherwise, pass the certificate of the member who starts the nodes, as in --host member0_cert.pem")
 	}
 	s.settings.Hardware, s.settings.JoinPolicy = s.anchor.Hardware, s.anchor.Tables.JoinPolicy
-	if !s.anchor.Hardware {
-		s.settings.MaxProofAge = cmp.Or(s.plan.Settings.MaxProofAge, VirtualMaxProofAge)
+	if s.anchor.Hardware {
+		s.settings.MaxProofAge = cmp.Or(s.plan.Settings.MaxProofAge, DefaultMaxProofAge)
 	}
 	s.out.MaxProofAge = s.settings.MaxProofAge
-	return nil
+	return s.settings.Check()
 }
 
 func (s *setup) checkMember(ctx context.Context) error {
