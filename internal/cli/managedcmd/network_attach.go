@@ -59,12 +59,11 @@ synod network delete forgets the service, which runs on.`,
 		if err != nil {
 			return err
 		}
-		before := &networkResource{}
-		_, err = cl.Do(ctx, armclient.Call{Method: http.MethodPost, Path: path + "/attach", In: in}, before)
+		_, err = cl.Do(ctx, armclient.Call{Method: http.MethodPost, Path: path + "/attach", In: in}, nil)
 		if err != nil {
 			return err
 		}
-		net, err := awaitFirstProof(ctx, cl, path, before.Properties.condition(model.ConditionHistoryProven))
+		net, err := awaitFirstProof(ctx, cl, path)
 		if err != nil {
 			return err
 		}
@@ -87,16 +86,28 @@ func readTrustFile(env *command.Env, name string) (string, error) {
 	return string(text), err
 }
 
-// awaitFirstProof returns a network once the server has polled it, so that the next command finds its state.
-// before is the condition at the time of the request.
-func awaitFirstProof(ctx context.Context, cl *armclient.Client, path string, before model.Condition) (*networkResource, error) {
+// awaitFirstProof returns a network once the server has polled it with its present attachment, so that the next
+// command finds that state.
+func awaitFirstProof(ctx context.Context, cl *armclient.Client, path string) (*networkResource, error) {
 	for {
-		net := &networkResource{}
-		_, err := cl.Do(ctx, armclient.Call{Method: http.MethodGet, Path: path}, net)
-		proven := net.Properties.condition(model.ConditionHistoryProven)
-		isAcceptedLoss := proven.Status == "False" && proven.Since.Equal(before.Since)
-		if err != nil || !isAcceptedLoss && (proven.Status != "Unknown" || proven.Message != "") {
-			return net, err
+		var got struct {
+			networkResource
+			Properties struct {
+				networkProperties
+				Revision         int64 `json:"revision"`
+				ObservedRevision int64 `json:"observedRevision"`
+			} `json:"properties"`
+		}
+		_, err := cl.Do(ctx, armclient.Call{Method: http.MethodGet, Path: path}, &got)
+		if err != nil {
+			return nil, err
+		}
+		proven := got.Properties.condition(model.ConditionHistoryProven)
+		isPolled := proven.Status != "Unknown" || proven.Message != ""
+		if isPolled && got.Properties.ObservedRevision == got.Properties.Revision {
+			net := got.networkResource
+			net.Properties = got.Properties.networkProperties
+			return &net, nil
 		}
 		err = ctxtime.Sleep(ctx, attachPause)
 		if err != nil {
