@@ -67,6 +67,37 @@ func TestSnapshotsNeedACredential(t *testing.T) {
 	}
 }
 
+// The manual's chapter on seats gives a node such an interface, with a name that no other node has.
+func TestNodeJoinsFromASnapshotBesideAnInterfaceForLedgerFiles(t *testing.T) {
+	t.Parallel()
+	watchedBy := func(party string) change {
+		return func(cfg object) {
+			set(cfg, object{"bind_address": "127.0.0.1:0", "enabled_operator_features": []string{"LedgerChunkRead"}}, "network", "rpc_interfaces", "watch_"+party)
+		}
+	}
+	s := startNodes(t, 1, watchedBy("alice"))
+	primary := s.primary()
+	s.put(primary, 1, "one")
+	name := s.newSnapshot()
+	for itf, want := range map[string]int{"main": 403, "watch_alice": 206} {
+		a, err := s.requestAs(tls.Certificate{}, primary, itf, "GET", "/node/snapshot/"+name, "", "range", "bytes=0-")
+		if err != nil || a.status != want {
+			t.Errorf("a stranger at %s: %d %.100q %v, want %d", itf, a.status, a.body, err, want)
+		}
+	}
+
+	joining := s.join(func(cfg object) {
+		watchedBy("bob")(cfg)
+		delete(cfg["network"].(object)["rpc_interfaces"].(object), "watch_alice")
+	})
+	s.trust(joining)
+	s.shows(joining, 1, "one")
+	fetched := s.committed(joining)
+	if len(fetched) != 1 || fetched[0] != name {
+		t.Errorf("the new node has the snapshots %v, want %s", fetched, name)
+	}
+}
+
 // The digest takes the place of the content; see TestNodeJoinsOnlyFromSnapshotThatItVerifiedFirst.
 func TestNodeFetchesOnlyTheSnapshotThatItHasChosen(t *testing.T) {
 	t.Parallel()
