@@ -201,7 +201,7 @@ describe('a user', () => {
 
   test('has at most 1000 grants, and can repeat each', () => {
     const old = { organisation: 'bank', type: 'key', tag: 'old', user: 'ann', permit: 'grant/old', start: '2.1' }
-    grants.putMany(Array.from({ length: 999 }, (_, i) => ({ ...old, digest: String(i) })))
+    grants.putMany(Array.from({ length: 999 }, (_, i) => ({ ...old, digest: String(i), count: 1 })))
     const another = () => app.put(`/secrets/bank/key/sales/grants/${digest}`, as('bank'))
     app.put('/secrets/bank/key/sales', { ...as('bank'), body: 'the key' })
     expect([grant().status, another().status]).toEqual([200, 409])

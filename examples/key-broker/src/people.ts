@@ -88,7 +88,7 @@ function endGrant(name: SecretName, digest: string): boolean {
 }
 
 function refuseTooManyGrants(organisation: string): void {
-  if (grants.list({ prefix: [organisation], limit: GRANTS_MAX }).items.length < GRANTS_MAX) return
+  if (grants.sums.given.get([organisation]).count < GRANTS_MAX) return
   throw new Refusal(
     409,
     'Conflict',
@@ -119,7 +119,7 @@ export const grant = allowOwner((name, { pathParams: { digest }, caller }) => {
   if (!present || !isInForce(present)) {
     endGrant(name, digest)
     refuseTooManyGrants(name.organisation)
-    grants.put({ ...name, digest, user: caller.id as string, ...newPermit() })
+    grants.put({ ...name, digest, user: caller.id as string, count: 1, ...newPermit() })
   }
   return { body: { secret: pathOf(name), workload: workload.name, digest } }
 })

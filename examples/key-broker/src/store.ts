@@ -31,6 +31,8 @@ interface Grant extends SecretName, Permitted {
   /** Of a workload. */
   digest: string
   user: string
+  /** For the sum. A sum by a function would not be ready after each change of this file. */
+  count: 1
 }
 
 interface Release {
@@ -58,7 +60,10 @@ export function secretNamedIn({ pathParams: { organisation, type, tag } }: Decod
 
 export const secrets = table<Secret>('key-broker.secrets', { key: keyOf })
 
-export const grants = table<Grant>('key-broker.grants', { key: grant => [...keyOf(grant), grant.digest] })
+export const grants = table<Grant>('key-broker.grants', {
+  key: grant => [...keyOf(grant), grant.digest],
+  sums: { given: { by: ['organisation'], of: 'count' } },
+})
 
 export const releases = table<Release>('key-broker.releases', { key: row => [row.organisation, row.number] })
 
