@@ -336,3 +336,11 @@ func TestApproveComparesTheOffers(t *testing.T) {
 	s.run(0, approve, "needs nothing more from you")
 	s.hasCommitted(committed)
 }
+
+func TestActivationBesideSeatsSuggestsAMissingKeeper(t *testing.T) {
+	s := newSeatedService(t, "virtual")
+	out := s.run(0, "member activate --as m0 --as m2 --as ha --charter none", `(?s).*synod keeper setup --as m2 --dir keeper.*`)[0]
+	if strings.Count(out, "synod keeper setup") != 1 {
+		t.Errorf("a member with a keeper, or a host, is told to set one up:\n%s", out)
+	}
+}

@@ -8,11 +8,15 @@ import (
 
 	"synod"
 	"synod/client"
+	"synod/internal/base/hint"
 	"synod/internal/cli/activate"
 	"synod/internal/cli/command"
 	"synod/internal/cli/propose"
 	"synod/internal/consortium/charter"
+	"synod/internal/consortium/delegation"
 	"synod/internal/member/activation"
+	"synod/internal/member/keeper"
+	"synod/internal/member/seats"
 )
 
 // memberActivate has the flags of synod member activate.
@@ -157,7 +161,28 @@ func (a *memberActivate) run(cmd *cobra.Command) error {
 	}
 	activate.Finish(ctx, a.env, cl, checked)
 	raise()
+	a.suggestKeepers(ctx, cl, ids)
 	return nil
+}
+
+// suggestKeepers is for a service with seats, which returns by itself after a power cut only if most members have
+// keepers. The activation has succeeded, so a node that does not respond is no error.
+func (a *memberActivate) suggestKeepers(ctx context.Context, cl *client.Client, ids []synod.MemberID) {
+	seated, err := seats.List(ctx, cl)
+	if err != nil || len(seated) == 0 {
+		return
+	}
+	summary, err := keeper.Status(ctx, cl)
+	if err != nil {
+		return
+	}
+	for _, k := range summary.Keepers {
+		i := slices.Index(ids, k.Member)
+		if i >= 0 && k.State == delegation.None {
+			command.Note(a.env, "after a loss of the quorum, the service returns by itself only if most members have a keeper. "+
+				"Set yours up: synod keeper setup --as %s --dir keeper --policy TRUST_FILE --url %s", hint.Quote(a.as[i]), hint.Quote(cl.URL()))
+		}
+	}
 }
 
 // checkActivation is activate.Check with the policy of the connection.
