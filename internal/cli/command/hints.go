@@ -17,6 +17,7 @@ import (
 	"synod/internal/consortium/rules"
 	"synod/internal/managed/api"
 	"synod/internal/managed/armclient"
+	"synod/internal/trust"
 )
 
 // callerHasExpired reports whether a node has refused the caller's certificate for its end. As in CCF, only the text says so.
@@ -25,6 +26,20 @@ func callerHasExpired(err error) bool {
 	return ok && slices.ContainsFunc(refused.Details, func(d synod.ErrorDetail) bool {
 		return strings.Contains(d.Message, "after certificate's Not After")
 	})
+}
+
+// NewTrustFileHint is for a trust file that is newer than the backup which members have restored. Every command
+// refuses the service by that file, also synod trust write.
+const NewTrustFileHint = "after a restore, a member writes the new trust file without the old one. " +
+	"With the key that members have approved as KEY, run synod identity get --url URL --fingerprint KEY --out restored.pem, " +
+	"and then synod trust write --url URL --service-cert restored.pem --out restored.json. " +
+	"On hardware, give the second command a --policy that lists only the allowed code"
+
+// NeedsNewTrustFile reports whether the service lacks a transaction that the trust file demands.
+func NeedsNewTrustFile(err error) bool {
+	verdict, isVerdict := errors.AsType[*trust.Error](err)
+	refusal, isRefusal := errors.AsType[*client.IdentityError](err)
+	return isVerdict && verdict.Reason == trust.ReasonFloor || isRefusal && refusal.Reason == client.ReasonFloor
 }
 
 func hintOf(err error) string {
@@ -46,6 +61,8 @@ func hintOf(err error) string {
 		return "pass the service certificate with --service-cert or SYNOD_SERVICE_CERT, or a trust file with --policy or SYNOD_POLICY. " +
 			"synod context create saves them for all commands. If synod printed an export line, paste it into this terminal. " +
 			"For a managed network, synod identity get fetches the certificate"
+	case NeedsNewTrustFile(err):
+		return NewTrustFileHint
 	case errors.As(err, &refused):
 		return refusedHint(refused)
 	case errors.As(err, &denied) && denied.Code == api.CodeGroupNotFound:

@@ -183,8 +183,8 @@ func (a *approveCommand) afterOpening(ctx context.Context) error {
 		return waitsForMembers{unsigned(status.Recovery.Missing)}
 	case status.Refusal != "" && !a.attempt.toldRefusal:
 		a.attempt.toldRefusal = true
-		command.Warn(a.env, "%s does not accept the new key: %s. Save the new certificate with --out, and make a new trust file from it with synod trust write",
-			a.policyFile, status.Refusal)
+		command.Warn(a.env, "%s does not accept the new key: %s", a.policyFile, status.Refusal)
+		command.Note(a.env, "%s", command.NewTrustFileHint)
 	}
 	return nil
 }

@@ -211,7 +211,9 @@ func (s *survey) explainRefusal(ctx context.Context, node *client.Client, err er
 		return err
 	}
 	s.report.Health = unverified
-	s.note(aboutTasks, s.readRecovery(ctx, node))
+	if !command.NeedsNewTrustFile(err) { // else members have signed already, and only a new trust file helps
+		s.note(aboutTasks, s.readRecovery(ctx, node))
+	}
 	return err
 }
 

@@ -12,6 +12,7 @@ import (
 
 	"synod/client"
 	"synod/internal/base/ctxtime"
+	"synod/internal/base/hint"
 	"synod/internal/cli/command"
 	"synod/internal/cli/propose"
 	"synod/internal/cli/recoverycmd"
@@ -59,10 +60,14 @@ policy. It checks no evidence. Exit code 3: the file does not accept the service
 			status.Remedy = cmp.Or(env.State().InsteadOfSigning(ctx, cl), status.Remedy)
 		}
 		err = p.Line(status, "%s", describe(status, command.IsTrustFile(policy)))
-		if err == nil && status.Refusal != "" {
-			return command.Unverified(errors.New(status.Refusal))
+		if err != nil || status.Refusal == "" {
+			return err
 		}
-		return err
+		refusal := command.Unverified(errors.New(status.Refusal))
+		if status.Recovery != nil && status.Recovery.Signed >= status.Recovery.Needed {
+			return hint.Add(refusal, command.NewTrustFileHint)
+		}
+		return refusal
 	}
 	return c
 }
