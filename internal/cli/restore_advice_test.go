@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"os"
 	"strings"
 	"testing"
 
@@ -32,4 +33,30 @@ func TestHintForATrustFileFromAfterTheBackupWorks(t *testing.T) {
 		l.run(0, fill.Replace(line), "")
 	}
 	l.follows("restored.json")
+}
+
+// The restore also drops a recovery, so the loss spans two keys of the service.
+func TestCommandsThatHaveSeenTheSameNameTheSameLoss(t *testing.T) {
+	const write, figure = "proposal create --policy A.json --action trigger_ledger_chunk --vote --as m0 --as m1", `--accept-loss (\d+)`
+	const restore = approve + "--as m0 --as m1 --policy A.json --next-identity C/cert.pem --replace-original"
+	l := newLineage(t)
+	l.backUp("A", "backup")
+	l.run(0, write, "Accepted")
+	l.reboot("A", "B")
+	l.run(0, approve+"--as m0 --as m1 --as m2 --policy A.json --next-identity B/cert.pem", approved)
+	l.run(0, write, "Accepted")
+	l.run(0, "monitor --dir monitor --once --policy A.json", "")
+	l.run(0, "status --as m0 --policy A.json", "")
+	l.must(os.CopyFS("bystander", os.DirFS("state")))
+
+	l.reboot("backup", "C")
+	want := l.run(command.ExitUnverified, restore, figure)[1]
+	l.run(command.ExitUnverified, restore, "in all, "+want+" or more transactions would be lost")
+	l.run(0, restore+" --accept-loss "+want, "it lacks at least "+want+" transactions")
+	l.env["XDG_STATE_HOME"] = "bystander"
+	same := "--accept-loss " + want + `\b`
+	l.run(0, "status --as m2 --policy A.json", same)
+	l.run(command.ExitUnverified, "trust sign --as m2 --policy A.json", `hint: .*`+same)
+	l.run(command.ExitUnverified, "monitor --dir monitor --once --policy A.json", "rollback")
+	l.run(command.ExitUnverified, "monitor accept --dir monitor --policy A.json", same)
 }

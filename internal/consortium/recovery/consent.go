@@ -2,6 +2,7 @@ package recovery
 
 import (
 	"errors"
+	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -95,6 +96,11 @@ func (e *DoubtError) Error() string {
 	var texts []string
 	for _, d := range slices.Concat(e.Doubts, e.Notices) {
 		texts = append(texts, d.Text)
+	}
+	// The first loss counts only up to its own transaction, but the member must accept the largest.
+	first := slices.IndexFunc(e.Doubts, func(d Finding) bool { return d.Kind == Loss })
+	if first >= 0 && e.Doubts[first].Lost < e.Needs.Loss {
+		texts = append(texts, fmt.Sprintf("in all, %d or more transactions would be lost", e.Needs.Loss))
 	}
 	if !e.SeenAt.IsZero() {
 		texts = append(texts, "you last saw the service at "+e.SeenAt.UTC().Format(time.DateTime)+" UTC")
