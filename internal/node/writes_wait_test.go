@@ -63,6 +63,43 @@ func TestWritesWaitUntilTheStatedVotersWereMet(t *testing.T) {
 	s.put(first, 2, "after scaling down")
 }
 
+// Two of three machines are late after a power cut, and the first fails once more before they come.
+func TestWritesWaitForTheFormerVotersAfterASealedResume(t *testing.T) {
+	tier.Check(t)
+	t.Parallel()
+	s := startSealing(t)
+	s.governed()
+	nodes := []*service{s, s.attach(""), s.attach("")}
+	s.open()
+	for _, n := range nodes {
+		n.governed()
+	}
+	s.allowSealing(true)
+	s.record(1, "on three disks")
+	resume := func(n *service, data string) {
+		command, cfg := n.resumeCommand(), n.directories()
+		set(command, "1ms", "recover", "sealed_resume_wait")
+		n.write("data.json", data)
+		cfg["node_data_json_file"] = n.path("data.json")
+		n.launch(command, cfg)
+		<-n.Opened()
+		n.wantRecord(1, "on three disks")
+		n.wantSealed(0)
+	}
+	for _, data := range []string{`{"rack":7}`, `"no object"`, `null`} {
+		s = killed(s, nodes...)[0]
+		nodes = []*service{s}
+		resume(s, data)
+		s.wantWritesWait(s.nodes[0], "2 of the 3 intended nodes vote (now: 1)")
+	}
+	s.trust(s.join(nil))
+	s.record(2, "on two disks")
+
+	s = killed(s, s)[0]
+	resume(s, `{"synod_intended_voters":1}`)
+	s.record(3, "on one disk, by choice")
+}
+
 func TestWritesWaitForSeatsAfterEachRecovery(t *testing.T) {
 	tier.Check(t)
 	t.Parallel()

@@ -101,6 +101,9 @@ func (m found) play(w *world) {
 	if p.resumes = m.Command == resume; p.resumes {
 		p.exposed = p.exposed || w.disk(m.Sealed).exposed
 		settings["sealed_resume"], settings["sealed_resume_wait"] = true, map[bool]string{false: "1ms", true: "1h"}[waits]
+		if p.dataFile == nil { // the host wants writes, even if it starts no other node
+			p.dataFile = new(p.write("node_data.json", []byte(`{"synod_intended_voters":1}`)))
+		}
 	}
 	err := w.found(p, object{"type": "Recover", "recover": settings})
 	if err == nil && m.Command == resume && !waits {

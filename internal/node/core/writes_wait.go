@@ -11,7 +11,8 @@ import (
 // Each founding, recovery and resume begins with one voter, which commits alone. A user would get a receipt for
 // a write that the loss of one disk undoes. So users' writes wait until a majority of the intended nodes vote.
 //
-// With seats, members have chosen that number, and it holds at all times. Without, the first node can state it.
+// With seats, members have chosen that number, and it holds at all times. Without, the first node can state it,
+// and that of a sealed resume does so by itself.
 // That holds only until it is first met (tables.RaftConfig.AwaitsVoters), so a service can later shrink freely.
 
 // WritesWait returns nil unless users' writes must wait. Every write asks, so it is one atomic load.
@@ -69,6 +70,16 @@ func (r *Roster) updateWritesWait() {
 func AwaitsVoters(tx *kv.Tx, row tables.RaftConfig, voters int) bool {
 	founder, _ := Readable[tables.NodeInfo](tx, tables.Nodes, string(row.Founder))
 	return voters < majorityOf(statedVoters(founder))
+}
+
+// AwaitedVoters returns the number that the founder has stated, or 0 once a majority of that number has voted.
+func AwaitedVoters(tx *kv.Tx) int {
+	row, _ := Readable[tables.RaftConfig](tx, tables.Raft, string(tables.UnitKey()))
+	if !row.AwaitsVoters {
+		return 0
+	}
+	founder, _ := Readable[tables.NodeInfo](tx, tables.Nodes, string(row.Founder))
+	return statedVoters(founder)
 }
 
 func statedVoters(info tables.NodeInfo) int {

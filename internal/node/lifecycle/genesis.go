@@ -214,6 +214,12 @@ func (f *Founder) createNode(tx *kv.Tx) error {
 		return err
 	}
 	info.Status = tables.NodeTrusted
+	if f.recovery.Previous != nil && f.recovery.Previous.resumed {
+		info.NodeData, err = f.recovery.Previous.withFormerVoters(tx, info.NodeData)
+		if err != nil {
+			return err
+		}
+	}
 	key := []byte(f.ID.Node)
 	if err := tables.PutJSON(tx, tables.Nodes, key, info); err != nil {
 		return err

@@ -2,6 +2,7 @@ package lifecycle
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -115,6 +116,18 @@ func (r *PublicRecovery) awaitShares(tx *kv.Tx, info tables.ServiceInfo) error {
 		return err
 	}
 	return tables.PutJSON(tx, tables.Service, tables.UnitKey(), info)
+}
+
+// withFormerVoters returns the data of a resuming node. Nobody takes part in a resume who could notice that the other
+// nodes are late. So unless the data states another number, writes wait for most of the former voters.
+func (p *PreviousService) withFormerVoters(tx *kv.Tx, nodeData json.RawMessage) (json.RawMessage, error) {
+	stated, err := tables.IntendedVoters(nodeData)
+	// An earlier resume may have stopped before the others had joined.
+	former := max(p.before, core.AwaitedVoters(tx))
+	if err != nil || stated > 0 || former <= 1 {
+		return nodeData, err
+	}
+	return tables.WithIntendedVoters(nodeData, former)
 }
 
 // resumeStart is the time at which a service began to resume, and its former number of voters.

@@ -3,6 +3,7 @@ package tables
 import (
 	"encoding/json"
 	"fmt"
+	"strconv"
 )
 
 // IntendedVotersKey is the key with which the first node of a founding, a recovery or a resume states in its
@@ -24,4 +25,17 @@ func IntendedVoters(nodeData json.RawMessage) (int, error) {
 		return 0, fmt.Errorf("%s is %.40s: use a whole number of at least 1", IntendedVotersKey, value)
 	}
 	return count, nil
+}
+
+// WithIntendedVoters returns a node's data that also states a number. Data that is no object moves into the field "data".
+func WithIntendedVoters(nodeData json.RawMessage, count int) (json.RawMessage, error) {
+	fields := map[string]json.RawMessage{}
+	if len(dropNull(nodeData)) > 0 {
+		err := json.Unmarshal(nodeData, &fields)
+		if err != nil {
+			fields = map[string]json.RawMessage{"data": nodeData}
+		}
+	}
+	fields[IntendedVotersKey] = json.RawMessage(strconv.Itoa(count))
+	return json.Marshal(fields)
 }

@@ -52,7 +52,8 @@ type NodeSpec struct {
 // NodeData returns the content of the node's node_data_json_file. network is the name that users see.
 func (s NodeSpec) NodeData(network string, ordinal int) ([]byte, error) {
 	data := map[string]any{"zone": s.Zone, "ordinal": ordinal, "release": s.Release.Name, "network": network}
-	if s.Kind != KindJoin && s.Voters > 1 {
+	// Even one voter is stated in a recovery, or a sealed resume would wait for the former number.
+	if s.Kind != KindJoin && s.Voters > 1 || s.Kind == KindRecover && s.Voters == 1 {
 		data[tables.IntendedVotersKey] = s.Voters
 	}
 	return json.Marshal(data)
