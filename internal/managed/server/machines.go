@@ -128,6 +128,10 @@ func (s *Server) openMachines(ctx context.Context, r *running, releases *release
 	if err != nil {
 		return nil, err
 	}
+	err = s.refuseVirtualMachines(settings)
+	if err != nil {
+		return nil, err
+	}
 	if _, err := pack.Load(s.Config.Nodes.Image); err != nil { // before the directory is tied to the driver
 		return nil, err
 	}
@@ -206,6 +210,10 @@ func (s *Server) checkMachines(h vm.Host) (found []Finding) {
 			"let a command sign (operator.command)"), false, "")
 	}
 	f := machineEvidence(settings)
+	err = s.refuseVirtualMachines(settings)
+	if err != nil {
+		f = failed(hint.Of(err), "%v", err)
+	}
 	f.Check = "evidence"
 	return append(found, f)
 }

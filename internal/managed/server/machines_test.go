@@ -9,6 +9,10 @@ import (
 	"testing"
 
 	"synod/internal/image/vm"
+	"synod/internal/lab/testkit"
+	"synod/internal/managed/provision/qemu"
+	"synod/internal/managed/provision/release"
+	"synod/internal/store/wholefile"
 )
 
 func TestDataDirectoryKeepsItsDriver(t *testing.T) {
@@ -41,9 +45,9 @@ func TestDataDirectoryKeepsItsDriver(t *testing.T) {
 	}
 }
 
-func TestDoctorFailsWithoutSEVSNPOnlyIfItIsDemanded(t *testing.T) {
+func TestDoctorFailsWithoutSEVSNPUnlessVirtualMachinesAreChosen(t *testing.T) {
 	host := vm.Host{MemoryBytes: 8 << 30, NoKVM: errors.New("no KVM"), NoSNP: []error{errors.New("no CPU"), errors.New("no module")}}
-	s := &Server{}
+	s := &Server{Options: Options{Data: t.TempDir()}}
 	want := func(want ...string) {
 		t.Helper()
 		var got []string
@@ -56,6 +60,14 @@ func TestDoctorFailsWithoutSEVSNPOnlyIfItIsDemanded(t *testing.T) {
 			t.Errorf("got %q, want %q", got, want)
 		}
 	}
+	t.Setenv("CCF_PLATFORM_OVERRIDE", "")
+	want("kvm warning", "sev-snp warning", "sev-snp warning", "evidence failed")
+	for confidential, result := range map[bool]string{true: "evidence failed", false: "evidence warning"} { // at the last start
+		testkit.NoError(t, wholefile.WriteJSON(s.path(machinesFile), qemu.Template{Machine: release.Machine{Confidential: confidential}}))
+		want("kvm warning", "sev-snp warning", "sev-snp warning", result)
+	}
+	s.Data = t.TempDir()
+	t.Setenv("CCF_PLATFORM_OVERRIDE", "Virtual")
 	s.Config.Operator.HandOff = "digests"
 	want("kvm warning", "sev-snp warning", "sev-snp warning", "operator warning", "evidence warning")
 	s.Config.Nodes.Attestation = json.RawMessage("{}")
