@@ -9,7 +9,9 @@ import (
 	"net/http/httptest"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
+	"strconv"
 	"sync"
 	"sync/atomic"
 	"syscall"
@@ -32,16 +34,61 @@ func (s *realServer) health(code int, pattern string) {
 	s.prints(code, pattern, "network", "health", "book")
 }
 
-// TestFullDiskTurnsHealthAndSendsAlerts fills the disk that the nodes share with the server's database.
-func TestFullDiskTurnsHealthAndSendsAlerts(t *testing.T) {
-	t.Parallel()
+const smallDiskBytes = 216 << 20
+
+// smallDisk returns the directory of a small disk. If it returns "", it has run the whole test in another process.
+func smallDisk(t *testing.T) string {
+	t.Helper()
 	data := os.Getenv(smallDiskDir)
 	if data == "" {
 		env := append(os.Environ(), smallDiskDir+"="+t.TempDir())
 		harness.Runner{Env: env}.Run(t, "unshare", "--map-root-user", "--mount", os.Args[0], "-test.run=^"+t.Name()+"$")
+		return ""
+	}
+	testkit.NoError(t, syscall.Mount("tmpfs", data, "tmpfs", 0, "size="+strconv.Itoa(smallDiskBytes)))
+	return data
+}
+
+// fillSmallDisk takes all free room of the small disk with a file.
+func fillSmallDisk(t *testing.T, filler string) {
+	t.Helper()
+	err := os.WriteFile(filler, make([]byte, smallDiskBytes), 0o600)
+	if !errors.Is(err, syscall.ENOSPC) {
+		t.Fatalf("got %v, want a full disk", err)
+	}
+}
+
+func TestServerStartsAndDeletesOnAFullDisk(t *testing.T) {
+	t.Parallel()
+	data := smallDisk(t)
+	if data == "" {
 		return
 	}
-	testkit.NoError(t, syscall.Mount("tmpfs", data, "tmpfs", 0, "size=200m"))
+	s := newRealServer(t, data, 1, ports.ForServer(t, map[string]any{}))
+	s.prints(0, "", "backup", "create", "book")
+	list, _ := s.run("backup", "list", "book")
+	backup := regexp.MustCompile(`(?m)^book-\d\S+`).FindString(list)
+	s.kill()
+	fillSmallDisk(t, filepath.Join(data, "before the start"))
+	s.start()
+
+	// Each command runs once, because a repetition could use room that the first attempt has freed.
+	for i, command := range [][]string{{"backup", "delete", "book", backup, "--yes"}, {"network", "delete", "book", "--yes", "--skip-final-backup"}} {
+		fillSmallDisk(t, filepath.Join(data, "before command "+strconv.Itoa(i)))
+		out, code := s.run(command...)
+		if code != 0 {
+			t.Fatalf("%q: got %d, %s, want success", command, code, out)
+		}
+	}
+}
+
+// TestFullDiskTurnsHealthAndSendsAlerts fills the disk that the nodes share with the server's database.
+func TestFullDiskTurnsHealthAndSendsAlerts(t *testing.T) {
+	t.Parallel()
+	data := smallDisk(t)
+	if data == "" {
+		return
+	}
 	s := newRealServer(t, data, 3, ports.ForServer(t, map[string]any{}))
 	write := []string{"entry", "append", "text", "--timeout", "2s"}
 	s.prints(0, "", write...)
@@ -49,9 +96,7 @@ func TestFullDiskTurnsHealthAndSendsAlerts(t *testing.T) {
 	s.prints(0, `available +100.00 %`, "network", "metrics", "book") // a full disk has no room for a first sample
 
 	filler := filepath.Join(data, "filler")
-	if err := os.WriteFile(filler, make([]byte, 200<<20), 0o600); !errors.Is(err, syscall.ENOSPC) {
-		t.Fatalf("got %v, want a full disk", err)
-	}
+	fillSmallDisk(t, filler)
 	s.health(1, `Degraded +True .*DiskFull`) // before any write has failed
 	s.await(`Available +False .*DiskFull`, func() string {
 		written, _ := s.run(write...)

@@ -173,7 +173,7 @@ func (w *world) powerCutWithLittleSpace() {
 }
 
 func (w *world) fillDisk() {
-	// The server needs some room to start (docs/operate/monitoring.md).
+	// The last event may have restarted the server. The filler would take the room that a start frees for itself.
 	w.must("network", "list")
 	w.await(falseClaim, "the disk is full", func() error {
 		w.disk.leaveFree(0) // again and again, because a repair may delete files

@@ -101,6 +101,8 @@ type Config struct {
 	AllowCopy func(ctx context.Context, from, to model.NetworkID, service string) error
 	// ProveAttachment returns what a service has proven against a trust file. It is nil if the server attaches to nothing.
 	ProveAttachment func(ctx context.Context, a model.Attachment) (client.State, error)
+	// MakeRoom is called before a deletion, which must be recorded even if the disk is full. It may be nil.
+	MakeRoom func()
 	// EntraTenant is the tenant of the principals of a ledger that name none, or "".
 	EntraTenant string
 	// CheckRelease returns an error if the server does not have a release for a kind of network. nil allows any.
@@ -204,6 +206,9 @@ func (s *Server) serve(c *call) error {
 		var ctx context.Context
 		ctx, c.audited = model.WithAudit(c.r.Context(), c.auditEntry("accepted"))
 		c.r = c.r.WithContext(ctx)
+	}
+	if c.r.Method == http.MethodDelete && s.MakeRoom != nil {
+		s.MakeRoom()
 	}
 	c.r.Body = http.MaxBytesReader(c.w, c.r.Body, BodyMax)
 	err := s.refuseForAttached(c)

@@ -6,6 +6,6 @@
 //
 // Goroutines: one for each part of a running server; all end with the context of Run.
 //
-// Reading order: config.go (the configuration file), server.go (the data directory), run.go
+// Reading order: config.go (the configuration file), server.go and reserve.go (the data directory), run.go
 // (the parts and their connections), observe.go (logs and metrics), check.go, personal.go (a member's portal without a server).
 package server

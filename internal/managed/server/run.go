@@ -122,6 +122,7 @@ func (s *Server) Run(ctx context.Context, started func(*armclient.Info) error) (
 	if err != nil {
 		return err
 	}
+	s.fillReserve(ctx)
 	info, err := s.info(r)
 	if err != nil {
 		return err
@@ -246,7 +247,7 @@ func (s *Server) open(ctx context.Context, r *running) (*tls.Config, error) {
 		MetricLabels: n.MetricLabels, Scraper: telemetry.NewScraper(n.MetricLabels), Exporter: r.exporter,
 		ListBackups: n.ListBackups, FindBackup: n.FindBackup, BackupFiles: n.BackupFiles, AllowCopy: n.AllowCopy, BackupPolicy: n.BackupPolicy, Deleted: n.Deleted,
 		CheckRelease:     func(name, kind string) error { return s.checkRelease(n.Releases, name, kind) },
-		CheckApplication: checkApplication, ProveAttachment: n.ProveAttachment,
+		CheckApplication: checkApplication, ProveAttachment: n.ProveAttachment, MakeRoom: s.makeRoom,
 	})
 	if err != nil {
 		return nil, err
@@ -427,6 +428,7 @@ func (s *Server) serve(ctx context.Context, r *running, listener net.Listener) e
 		func() error { return r.members.Run(ctx) },
 		func() error { return s.renewAuthority(ctx, r) },
 		func() error { return s.remind(ctx, r) },
+		func() error { return s.keepReserve(ctx) },
 	}
 	if r.networks.FollowAttached != nil {
 		all = append(all, func() error { return r.networks.FollowAttached(ctx) })

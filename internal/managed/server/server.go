@@ -12,6 +12,7 @@ import (
 	"os"
 	"path/filepath"
 	"strconv"
+	"sync"
 	"syscall"
 	"time"
 
@@ -41,7 +42,8 @@ type Options struct {
 type Server struct {
 	Options
 	log      *slog.Logger
-	personal bool // RunPersonal runs it
+	personal bool       // RunPersonal runs it
+	reserve  sync.Mutex // guards reserveFile
 }
 
 // New checks the options. It writes nothing.
@@ -79,6 +81,7 @@ func (s *Server) lock() (*os.File, error) {
 		owner, _ := io.ReadAll(io.LimitReader(f, 20)) //nolint:errcheck // only for the message
 		return nil, errors.Join(hint.Add(fmt.Errorf("another server (process %s) runs on %s", bytes.TrimSpace(owner), s.Data), "stop it, or pass another directory with --data"), f.Close())
 	}
+	s.makeRoom()
 	err = errors.Join(f.Truncate(0), func() error { _, err := f.WriteAt([]byte(strconv.Itoa(os.Getpid())+"\n"), 0); return err }())
 	return f, err
 }
