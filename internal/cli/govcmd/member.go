@@ -2,14 +2,18 @@ package govcmd
 
 import (
 	"context"
+	"errors"
 	"os"
 	"strings"
 
 	"github.com/spf13/cobra"
 
 	"synod/client"
+	"synod/internal/base/hint"
 	"synod/internal/cli/command"
 	"synod/internal/cli/propose"
+	"synod/internal/consortium/genesis"
+	"synod/internal/crypto/identity"
 	"synod/internal/member/pemfile"
 	"synod/internal/member/replacement"
 )
@@ -57,6 +61,10 @@ change makes a danger worse, the command asks first, and a script needs --yes.`,
 			if err != nil {
 				return client.Action{}, "", err
 			}
+			err = refuseUnmarkedOperator(cert, data)
+			if err != nil {
+				return client.Action{}, "", err
+			}
 			act := map[string]any{"cert": cert}
 			if key != "" {
 				if act["encryption_pub_key"], err = pemfile.Read(key, pemfile.EncryptionKey); err != nil {
@@ -88,6 +96,16 @@ change makes a danger worse, the command asks first, and a script needs --yes.`,
 	f.StringVar(&role, "recovery-role", "", "NonParticipant, Participant or Owner")
 	f.StringVar(&data, "data", "", "the member's data: a JSON object, or a file with one")
 	return c
+}
+
+// refuseUnmarkedOperator keeps a forgotten flag from giving a managed server a vote. It knows the server's certificate by its name.
+func refuseUnmarkedOperator(certificate, data string) error {
+	cert, err := identity.ParseCertPEM([]byte(certificate))
+	if err != nil || data != "" || cert.Subject.CommonName != genesis.OperatorName {
+		return err
+	}
+	return hint.Add(errors.New("nothing was proposed: the certificate has the name of a managed server's operator member, and would get a vote"),
+		`for a server, pass --data '{"is_operator":true,"hidden_from_applications":true}'. To give it a vote, pass --data '{}'`)
 }
 
 // noteUnusedKey points to an encryption key beside a certificate. To use it unasked would hand out a recovery share.

@@ -12,6 +12,9 @@ import (
 // their leap days. curl and stock SDKs refuse a saved copy after its end, although a renewal keeps the key.
 const ServiceCertificateDays = 3653
 
+// OperatorName is the common name in the certificate that a server makes for its operator member.
+const OperatorName = "operator"
+
 // OperatorData is the member data of the operator member, which the server adds after the founders.
 const OperatorData = `{"hidden_from_applications":true,"is_operator":true,"owner":"Synod managed service"}`
 

@@ -189,7 +189,7 @@ func makeOperator(path func(string) string, elsewhere bool, now func() time.Time
 	if elsewhere {
 		return fmt.Errorf("operator certificate missing: %s. Copy it there from where the operator's key is", path("cert.pem"))
 	}
-	p, err := identity.NewMember("operator", identity.Secp384r1, now())
+	p, err := identity.NewMember(genesis.OperatorName, identity.Secp384r1, now())
 	if err != nil {
 		return fmt.Errorf("make the operator's key: %w", err)
 	}
