@@ -29,7 +29,7 @@ page, and need npm. The templates are:
 ` + scaffold.TemplateList(),
 		Example: "  synod app init notes && synod sandbox --app notes --watch\n" +
 			"  synod app init risk --template shared-risk\n" +
-			"  synod app init bank --lang go --synod-source git.example.com/group/synod.git@v0.6.0\n" +
+			"  synod app init bank --lang go --synod-source git.example.com/group/synod.git@v0.7.0\n" +
 			"  synod app init bank --lang go --synod-source file:///home/me/synod",
 		Args: command.Args(cobra.ExactArgs(1)),
 	}

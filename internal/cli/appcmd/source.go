@@ -41,7 +41,7 @@ func sourceOf(source string) (string, error) {
 		return cloneAt(source, source)
 	}
 	return "", hint.Add(fmt.Errorf("--synod-source %s is neither a directory with a go.mod file nor an address with a version", source),
-		"an address is written as git.example.com/group/synod.git@v0.6.0, and a clone as file:///home/me/synod")
+		"an address is written as git.example.com/group/synod.git@v0.7.0, and a clone as file:///home/me/synod")
 }
 
 // cloneAtURL returns the directory of the clone that a file: URL names.

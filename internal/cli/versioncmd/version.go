@@ -25,7 +25,7 @@ offline. Exit code 3: verification failed.
 Get the public key from the makers of the release, but not from the place of the
 download: an attacker who replaces the archive there also replaces the key.`,
 		Example: `  synod version -o json
-  synod version --check-release synod-0.6.0-linux-amd64.tar.gz --key cosign.pub`,
+  synod version --check-release synod-0.7.0-linux-amd64.tar.gz --key cosign.pub`,
 		Args: command.Args(cobra.NoArgs),
 	}
 	p := command.NewPrinter(env, c)

@@ -78,7 +78,7 @@ func (p Project) check() error {
 	case p.FromClone() && strings.ContainsAny(filepath.ToSlash(p.Source), "\\\r\n"):
 		return fmt.Errorf("%q cannot stand in a go.mod file: use a directory without backslashes and line breaks", p.Source)
 	case !p.FromClone() && !validSource.MatchString(p.Source):
-		return fmt.Errorf("%q cannot stand in a go.mod file: write an address as git.example.com/group/synod.git@v0.6.0", p.Source)
+		return fmt.Errorf("%q cannot stand in a go.mod file: write an address as git.example.com/group/synod.git@v0.7.0", p.Source)
 	case p.Template != "":
 		return checkTemplate(p.Template)
 	}
