@@ -7,3 +7,5 @@ version: 0.0.0-dev
 appVersion: dev
 kubeVersion: ">=1.30.0-0"
 keywords: [synod, ccf, ledger, confidential-computing]
+annotations:
+  managed.synod/values-id: source

@@ -1,5 +1,8 @@
 # Values of the chart. values.schema.json refuses names that are not here.
 
+# Tells these defaults from those of another chart. Leave it out of your own values.
+valuesID: source
+
 images:
   # Where you pushed the images of the release, such as registry.example.com/synod.
   registry: localhost

@@ -50,8 +50,13 @@ func TestHelmUpgradesARelease(t *testing.T) {
 	s.runs("bank", release, 3)
 	before := v.inventory()
 
+	next := testkit.Repo(".cache/images/synod-chart.tgz")
+	refusal, err := s.tryHelm("upgrade", "synod", next, "--namespace=synod", "--reuse-values")
+	if err == nil || !strings.Contains(refusal, "use --reset-then-reuse-values") {
+		t.Fatalf("with the defaults of %s: got %v and %s, want a refusal", release, err, refusal)
+	}
 	l.event("Helm upgrades the chart", func() {
-		s.helm(guideUpgrade(t, packChart(t, readChart(testkit.Repo()), testkit.Repo(), "dev"))...)
+		s.helm(guideUpgrade(t, next)...)
 		s.rolledOut("dev")
 	})
 	if outdated := s.outdatedDefinitions(); len(outdated) > 0 {
@@ -162,12 +167,17 @@ func helmBinary() string {
 
 func (s fixture) helm(args ...string) {
 	s.t.Helper()
-	cmd := exec.CommandContext(s.t.Context(), helmBinary(), args...)
-	cmd.Env = []string{"HOME=" + s.t.TempDir(), "KUBECONFIG=" + s.Kubeconfig()}
-	out, err := cmd.CombinedOutput()
+	out, err := s.tryHelm(args...)
 	if err != nil {
 		s.t.Fatalf("helm %s: %v\n%s", strings.Join(args, " "), err, out)
 	}
+}
+
+func (s fixture) tryHelm(args ...string) (string, error) {
+	cmd := exec.CommandContext(s.t.Context(), helmBinary(), args...)
+	cmd.Env = []string{"HOME=" + s.t.TempDir(), "KUBECONFIG=" + s.Kubeconfig()}
+	out, err := cmd.CombinedOutput()
+	return string(out), err
 }
 
 // rolledOut waits until the operator and the management API run the images of a version.

@@ -31,8 +31,8 @@ kustomize.toolkit.fluxcd.io/prune: disabled
 {{- end }}
 
 {{/*
-The host data of synod-ledger, or nothing if the release runs no ledgers. Values that are reused from 0.2.0 lack
-the keys. A release for AMD SEV-SNP must not get code for virtual ledgers by default.
+The host data of synod-ledger, or nothing if the release runs no ledgers.
+A release for AMD SEV-SNP must not get code for virtual ledgers by default.
 */}}
 {{- define "synod.ledgerHostData" -}}
 {{- if or (not .Values.release.allow) (dig "ledger" "allow" "" .Values.release) -}}
@@ -96,7 +96,15 @@ env:
 {{- end }}
 {{- end }}
 
-{{/* Not empty if the release is a seat, which has no part of the operator. Values that are reused from 0.3.0 lack the key. */}}
+{{/*
+Not empty if the release is a seat, which has no part of the operator.
+
+Templates ask this first, so it also refuses the defaults of another chart. With --reuse-values, Helm ignores this chart's
+values.yaml. The new Release would then have the hash of the old binary, and a Release never changes.
+*/}}
 {{- define "synod.isSeat" -}}
-{{ if (.Values.seat).create }}true{{ end }}
+{{- if ne (toString .Values.valuesID) (index .Chart.Annotations "managed.synod/values-id") }}
+{{- fail "the values have the defaults of another chart, such as the hash of its binaries: use --reset-then-reuse-values instead of --reuse-values. If you have copied values.yaml, keep only the lines that you have changed" }}
+{{- end }}
+{{- if .Values.seat.create }}true{{ end }}
 {{- end }}

@@ -18,6 +18,8 @@ import (
 	"helm.sh/helm/v4/pkg/chart/v2/loader"
 	"helm.sh/helm/v4/pkg/engine"
 	releaseutil "helm.sh/helm/v4/pkg/release/v1/util"
+
+	"synod/internal/base/sha256hex"
 )
 
 // Chart has the files of a chart.
@@ -77,6 +79,19 @@ func (c Chart) WithLedger(digests map[string]string) Chart {
 		c = c.set("values.yaml", "      "+architecture+": ", `"`+digest+`"`)
 	}
 	return c
+}
+
+// WithValuesID returns the chart with a digest of its version and its defaults, in both files. The templates refuse
+// values with another digest. Call it after all other changes.
+func (c Chart) WithValuesID() Chart {
+	var text []byte
+	for _, f := range c {
+		if f.Name == "Chart.yaml" || f.Name == "values.yaml" {
+			text = append(text, f.Data...)
+		}
+	}
+	id := strconv.Quote(sha256hex.Sum(text)[:16])
+	return c.set("Chart.yaml", "  managed.synod/values-id: ", id).set("values.yaml", "valuesID: ", id)
 }
 
 // Pack writes the chart as Helm installs it. The same chart and time make the same bytes.

@@ -2,16 +2,22 @@ package chart
 
 import (
 	"bytes"
+	"fmt"
 	"maps"
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
+	"helm.sh/helm/v4/pkg/chart/v2/loader"
+	appsv1 "k8s.io/api/apps/v1"
 	rbacv1 "k8s.io/api/rbac/v1"
 	"sigs.k8s.io/yaml"
+
+	"synod/internal/lab/testkit"
 )
 
 func read(t *testing.T) Chart {
@@ -51,6 +57,44 @@ func TestInvalidValuesAreRefused(t *testing.T) {
 		if _, err := read(t).Render("synod", "synod", values); err == nil || !strings.Contains(err.Error(), tt.says) {
 			t.Errorf("%s: got %v, want %q", tt.values, err, tt.says)
 		}
+	}
+}
+
+func TestDefaultsOfAnotherChartAreRefused(t *testing.T) {
+	defaultsOf := func(c Chart) map[string]any { return testkit.Must(loader.LoadFiles(c)).Values }
+	c := read(t).WithValuesID()
+	testkit.Must(c.Render("synod", "synod", defaultsOf(c)))
+	for name, values := range map[string]map[string]any{
+		"another version": defaultsOf(read(t).Release("0.1.0", nil).WithValuesID()),
+		"another binary":  defaultsOf(read(t).Release("0.2.0", map[string]string{"amd64": strings.Repeat("0c", 32)}).WithValuesID()),
+		"release 0.6.0":   {"valuesID": nil},
+	} {
+		_, err := c.Render("synod", "synod", values)
+		if err == nil || !strings.Contains(err.Error(), "use --reset-then-reuse-values") {
+			t.Errorf("%s: got %v, want a refusal", name, err)
+		}
+	}
+}
+
+// Kubernetes would leave a pod on a lost machine for five minutes.
+func TestOperatorAndAPILeaveALostMachine(t *testing.T) {
+	var got []string
+	for _, text := range testkit.Must(read(t).Render("synod", "synod", nil)) {
+		if !strings.Contains(text, "\nkind: Deployment\n") {
+			continue
+		}
+		var d appsv1.Deployment
+		testkit.NoError(t, yaml.Unmarshal([]byte(text), &d))
+		for _, one := range d.Spec.Template.Spec.Tolerations {
+			got = append(got, fmt.Sprint(d.Name, " ", filepath.Base(one.Key), " ", one.Effect, " ", *one.TolerationSeconds))
+		}
+	}
+	want := []string{
+		"synod-api unreachable NoExecute 30", "synod-api not-ready NoExecute 30",
+		"synod-operator unreachable NoExecute 30", "synod-operator not-ready NoExecute 30",
+	}
+	if !slices.Equal(got, want) {
+		t.Errorf("got the tolerations %q, want %q", got, want)
 	}
 }
 

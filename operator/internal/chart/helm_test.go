@@ -70,7 +70,7 @@ func TestNetworkSurvivesHelmLifecycle(t *testing.T) {
 	run := helm(t)
 	c := server(t, "operators", "ledgers")
 	pack := func(version, field string) string {
-		next := read(t).Release(version, nil)
+		next := read(t).Release(version, nil).WithValuesID()
 		for i, f := range next {
 			if strings.HasSuffix(f.Name, "networks.yaml") {
 				changed := *f
@@ -124,7 +124,12 @@ func TestNetworkSurvivesHelmLifecycle(t *testing.T) {
 	if err := c.Create(t.Context(), network("old")); err != nil {
 		t.Fatal(err)
 	}
-	run("upgrade", "synod", second, "--namespace", "operators")
+	run("upgrade", "synod", first, "--namespace", "operators", "--reuse-values", "--set=operator.replicas=1")
+	refusal, err := tryHelm(t)("upgrade", "synod", second, "--namespace", "operators", "--reuse-values")
+	if err == nil || !strings.Contains(refusal, "use --reset-then-reuse-values") {
+		t.Errorf("with the defaults of the first chart: got %v and %s, want a refusal", err, refusal)
+	}
+	run("upgrade", "synod", second, "--namespace", "operators", "--reset-then-reuse-values")
 	accepted("upgraded", "new", true)
 	accepted("upgraded", "old", false)
 	run("uninstall", "synod", "--namespace", "operators")

@@ -47,7 +47,7 @@ func run(dir, out, version, registry string, at time.Time, nodes, ledgers map[st
 	if err != nil {
 		return err
 	}
-	c = c.Release(version, nodes).WithLedger(ledgers).WithRegistry(registry)
+	c = c.Release(version, nodes).WithLedger(ledgers).WithRegistry(registry).WithValuesID()
 	var packed bytes.Buffer
 	if err := c.Pack(&packed, at); err != nil {
 		return err
