@@ -62,6 +62,7 @@ openShift: false
 config: {}
 
 # A proxy for connections that leave the cluster. New nodes get these variables too.
+# A URL with a password is kept in a Secret, here and in the namespace of each network.
 proxy:
   https: "" # HTTPS_PROXY, such as http://proxy.example.com:3128
   http: "" # HTTP_PROXY

@@ -86,13 +86,27 @@ imagePullSecrets:
 {{ .Values.clusterDomain | default "cluster.local" }}
 {{- end }}
 
+{{/* Not empty if a proxy's URL has a password. The URLs are then in a Secret, because more people may read pods. */}}
+{{- define "synod.hasProxyPassword" -}}
+{{ if printf "%s %s" .Values.proxy.https .Values.proxy.http | contains "@" }}true{{ end }}
+{{- end }}
+
 {{- define "synod.proxy" -}}
-{{- $domain := include "synod.domain" . }}
-{{- with .Values.proxy -}}
 env:
-  - {name: HTTPS_PROXY, value: {{ toJson .https }}}
-  - {name: HTTP_PROXY, value: {{ toJson .http }}}
-  - {name: NO_PROXY, value: {{ join "," .except | printf "$(KUBERNETES_SERVICE_HOST),.svc,.%s,%s" $domain | toJson }}}
+  {{- range $name, $url := dict "HTTPS_PROXY" .Values.proxy.https "HTTP_PROXY" .Values.proxy.http }}
+  {{- if include "synod.hasProxyPassword" $ }}
+  - {name: {{ $name }}, valueFrom: {secretKeyRef: {name: {{ $.Release.Name }}-proxy-urls, key: {{ $name }}}}}
+  {{- else }}
+  - {name: {{ $name }}, value: {{ toJson $url }}}
+  {{- end }}
+  {{- end }}
+  - {name: NO_PROXY, value: {{ join "," .Values.proxy.except | printf "$(KUBERNETES_SERVICE_HOST),.svc,.%s,%s" (include "synod.domain" .) | toJson }}}
+{{- end }}
+
+{{/* An annotation that restarts a pod after a change of that Secret. A whole digest would confirm a guessed password. */}}
+{{- define "synod.proxyChecksum" -}}
+{{- if include "synod.hasProxyPassword" . -}}
+checksum/proxy: {{ toJson .Values.proxy | sha256sum | trunc 4 | quote }}
 {{- end }}
 {{- end }}
 

@@ -63,6 +63,7 @@ spec:
       annotations:
         kubectl.kubernetes.io/default-container: api
         checksum/config: {{ list .Values.config .Values.api.config | toJson | sha256sum }}
+        {{- with include "synod.proxyChecksum" . }}{{ nindent 8 . }}{{ end }}
         {{- with .Values.api.podAnnotations }}{{ toYaml . | nindent 8 }}{{ end }}
     spec:
       serviceAccountName: {{ $name }}

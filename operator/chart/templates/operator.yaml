@@ -30,6 +30,7 @@ spec:
       annotations:
         kubectl.kubernetes.io/default-container: operator
         checksum/config: {{ toJson .Values.config | sha256sum }}
+        {{- with include "synod.proxyChecksum" . }}{{ nindent 8 . }}{{ end }}
         {{- with .Values.operator.podAnnotations }}{{ toYaml . | nindent 8 }}{{ end }}
     spec:
       serviceAccountName: {{ $name }}

@@ -24,7 +24,7 @@ of the chart is separate: the operator's key and its lease are there. */ -}}
   verbs: [get]
 - apiGroups: [""] # keys of backup stores, which networks and backups name
   resources: [secrets]
-  verbs: [get{{ if .Values.images.copyPullSecrets }}, create, update{{ end }}]
+  verbs: [get{{ if or .Values.images.copyPullSecrets (include "synod.hasProxyPassword" .) }}, create, update{{ end }}]
 - apiGroups: [""] # its pull secrets, which pods keep beside those of the chart
   resources: [serviceaccounts]
   resourceNames: [default]

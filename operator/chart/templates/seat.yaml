@@ -65,6 +65,7 @@ spec:
         {{- with $seat.podLabels }}{{ toYaml . | nindent 8 }}{{ end }}
       annotations:
         checksum/config: {{ toJson $seat.config | sha256sum }}
+        {{- with include "synod.proxyChecksum" . }}{{ nindent 8 . }}{{ end }}
         {{- with $seat.podAnnotations }}{{ toYaml . | nindent 8 }}{{ end }}
     spec:
       automountServiceAccountToken: false

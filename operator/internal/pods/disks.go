@@ -230,7 +230,8 @@ func (d *Driver) filesPod(k key, n *v1alpha1.Network, node *disk) *corev1.Pod {
 			token.SecretKeyRef.Optional = new(true)
 			c.Env = []corev1.EnvVar{{Name: AccessKey, ValueFrom: key("access-key")}, {Name: SecretKey, ValueFrom: key("secret-key")}, {Name: SessionToken, ValueFrom: token}}
 		}
-		c.Env = append(c.Env, d.proxy()...)
+		proxy, _ := d.proxy(n.Name)
+		c.Env = append(c.Env, proxy...)
 		if strings.HasPrefix(f.Target, configDir) {
 			mountConfig(p, p.Name)
 		}

@@ -85,7 +85,8 @@ func (d *Driver) pod(k key, n *v1alpha1.Network, node *disk) *corev1.Pod {
 	c := &p.Spec.Containers[0]
 	c.Name, c.Image = v1alpha1.ContainerNode, node.Image
 	c.Args = append(append([]string{}, node.Args...), "--config", configDir+"/node.json", "--log-level", d.o.LogLevel)
-	c.Env = append(env, d.proxy()...)
+	proxy, _ := d.proxy(n.Name)
+	c.Env = append(env, proxy...)
 	c.Ports = []corev1.ContainerPort{
 		{Name: "clients", ContainerPort: portClients, Protocol: corev1.ProtocolTCP},
 		{Name: "joins", ContainerPort: portJoins, Protocol: corev1.ProtocolTCP},
@@ -264,12 +265,4 @@ func tolerations(users []corev1.Toleration) []corev1.Toleration {
 		}
 	}
 	return all
-}
-
-func (d *Driver) proxy() (env []corev1.EnvVar) {
-	for _, variable := range d.o.Proxy {
-		name, value, _ := strings.Cut(variable, "=")
-		env = append(env, corev1.EnvVar{Name: name, Value: value})
-	}
-	return env
 }

@@ -16,6 +16,10 @@ import (
 
 // createPod creates a pod of a network, with the operator's pull secrets after its own.
 func (d *Driver) createPod(ctx context.Context, pod *corev1.Pod) error {
+	err := d.storeProxy(ctx, pod)
+	if err != nil {
+		return err
+	}
 	if len(d.o.PullSecrets) == 0 {
 		return d.o.Client.Create(ctx, pod)
 	}
@@ -46,7 +50,7 @@ func (d *Driver) createPod(ctx context.Context, pod *corev1.Pod) error {
 
 // copyPullSecret copies a Secret of the operator's namespace to that of a network, or renews the copy.
 func (d *Driver) copyPullSecret(ctx context.Context, k key, network metav1.OwnerReference, from, to string) error {
-	source, now := &corev1.Secret{}, &corev1.Secret{}
+	source := &corev1.Secret{}
 	if err := d.o.Direct.Get(ctx, client.ObjectKey{Namespace: d.o.Namespace, Name: from}, source); err != nil {
 		return err
 	}
@@ -54,6 +58,12 @@ func (d *Driver) copyPullSecret(ctx context.Context, k key, network metav1.Owner
 	if source.Type != corev1.SecretTypeDockerConfigJson && source.Type != corev1.SecretTypeDockercfg {
 		return fmt.Errorf("it has the type %s, not %s: create it with kubectl create secret docker-registry", source.Type, corev1.SecretTypeDockerConfigJson)
 	}
+	return d.putSecret(ctx, k, network, to, source)
+}
+
+// putSecret gives a network a Secret with the type and the data of source, or renews its data.
+func (d *Driver) putSecret(ctx context.Context, k key, network metav1.OwnerReference, to string, source *corev1.Secret) error {
+	now := &corev1.Secret{}
 	// With consistency, the client would wait for a cache of all Secrets, which the operator may not list.
 	const uncached = client.DisableReadYourWritesConsistency
 	switch err := d.o.Direct.Get(ctx, k.object(to), now); {
@@ -68,6 +78,7 @@ func (d *Driver) copyPullSecret(ctx context.Context, k key, network metav1.Owner
 		return taken(k, to, now)
 	}
 	now.Data = source.Data
+	now.OwnerReferences = []metav1.OwnerReference{network} // that of a deleted network would take the Secret with it
 	return d.o.Client.Update(ctx, now, uncached)
 }
 
