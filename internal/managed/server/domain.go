@@ -8,6 +8,7 @@ import (
 	"net/url"
 	"regexp"
 	"slices"
+	"strings"
 
 	"synod/internal/base/hint"
 	"synod/internal/managed/provision/endpoint"
@@ -83,6 +84,23 @@ func refuseNetworks(shared *endpoint.SharedPort, next http.Handler) http.Handler
 		}
 		message := "This request for a network has reached the managed server instead of a node. " +
 			"A proxy in front must pass TLS through for the names below " + domain + ", and its certificate must not cover them."
+		http.Error(w, message, http.StatusMisdirectedRequest)
+	})
+}
+
+// refuseReuse is refuseNetworks for Kubernetes, where each network chooses its own names at any time. No check of the
+// certificate can know them. But a browser that reuses a connection asks for another host than in its TLS handshake.
+// A proxy may do that too, with one of the server's own hosts.
+func refuseReuse(own []string, next http.Handler) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		host := (&url.URL{Host: r.Host}).Hostname()
+		isHost := func(name string) bool { return strings.EqualFold(name, strings.TrimSuffix(host, ".")) }
+		mayBeReused := r.ProtoMajor > 1 && r.TLS != nil && r.TLS.ServerName != ""
+		if !mayBeReused || isHost(r.TLS.ServerName) || slices.ContainsFunc(own, isHost) {
+			next.ServeHTTP(w, r)
+			return
+		}
+		message := "This request has reached the managed server on a connection for another host. If the server has this name too, add it to hosts in the configuration."
 		http.Error(w, message, http.StatusMisdirectedRequest)
 	})
 }

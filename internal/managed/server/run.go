@@ -410,6 +410,9 @@ func (s *Server) serve(ctx context.Context, r *running, listener net.Listener) e
 		ReadHeaderTimeout: headerTimeout, ReadTimeout: readTimeout, WriteTimeout: writeTimeout, IdleTimeout: idleTimeout, MaxHeaderBytes: headerBytesMax,
 		BaseContext: func(net.Listener) context.Context { return ctx },
 	}
+	if s.Networks != nil {
+		web.Handler = refuseReuse(s.hosts(r.used), web.Handler)
+	}
 	if s.personal {
 		keepPersonal(web, r.portal, listener.Addr())
 	}
