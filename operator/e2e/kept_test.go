@@ -54,6 +54,9 @@ func TestDeletedNamespaceReturns(t *testing.T) {
 		"refused namespace shop; refused snet bank; refused namespace synod; refused secret synod-operator-member -n synod\n"+
 		fmt.Sprintf(protect, false)+deleteAll+released+count(3)+
 		install+"kubectl wait --for=delete namespace/shop --timeout=3m\n"+
+		// A GitOps tool would now apply the manifest as it is.
+		"kubectl create namespace shop; kubectl apply -f bank.yaml\n"+
+		`kubectl wait --for='jsonpath={.status.conditions[0].reason}=EarlierData' snet/bank --timeout=3m`+"\nkubectl delete namespace shop\n"+
 		restore[0]+restore[1]+approve[0]+"\n"+approve[1]+"\n"+forwarded("8443")+"export SYNOD_URL=https://127.0.0.1:8443\n"+
 		strings.Join(approve[2:], "\n")+"\n"+hasEntry+
 		"kubectl wait --for=condition=Ready snet/bank --timeout=3m\n"+count(6)+

@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 
+	"k8s.io/apimachinery/pkg/api/meta"
+
 	"synod/internal/lab/testkit"
 	"synod/internal/lab/testkit/tier"
 )
@@ -57,6 +59,12 @@ func TestResumeUsesBestDisk(t *testing.T) {
 	}
 
 	s.kubectl("apply", "-f", "testdata/network.yaml")
+	s.says("bank", "a deleted network with this name has left the disks")
+	if started := pods(); len(started) > 0 {
+		t.Errorf("got the pods %v before a person has decided, want none", started)
+	}
+	_, command, _ := strings.Cut(meta.FindStatusCondition(s.network("bank").Status.Conditions, "Ready").Message, "run: kubectl ")
+	s.kubectl(strings.Fields(command)...)
 	s.says("bank", "this network has started empty")
 	testkit.Must(s.plugin("disks", "delete", "bank", "--yes"))
 	s.wait("the warning ends with the disks", func() error {

@@ -96,6 +96,14 @@ const (
 	AnnotationRecord = Group + "/record"
 )
 
+// A Network does not start while a deleted one with its name has left data that it would lack.
+const (
+	// ReasonEarlierData is the reason of its condition Ready.
+	ReasonEarlierData = "EarlierData"
+	// AnnotationIgnoreEarlier lets it start anyway. The value is the Network's UID, so that no manifest can have it.
+	AnnotationIgnoreEarlier = Group + "/ignore-earlier-data"
+)
+
 // Annotations of the objects that belong to a network.
 const (
 	// AnnotationNode has the operator's own record of a node. It is on the node's disk.

@@ -52,6 +52,10 @@ func (p *session) waitForNodes(ctx context.Context, cl *cluster, key client.Obje
 		if n.Status.State == model.StateFailed || n.Status.State == model.RunningPaused || hasFoundDisks(n) {
 			return true, hint.Add(fmt.Errorf("%s is created, but its nodes do not start", n.Name), "kubectl synod status "+n.Name+" says why")
 		}
+		ready := meta.FindStatusCondition(n.Status.Conditions, "Ready")
+		if ready != nil && ready.Reason == v1alpha1.ReasonEarlierData {
+			return true, fmt.Errorf("%s is created, but its nodes do not start: %s", n.Name, ready.Message)
+		}
 		message := ""
 		for _, kind := range []string{"Ready", model.ConditionProgressing, model.ConditionStalled} { // the last one says most
 			c := meta.FindStatusCondition(n.Status.Conditions, kind)

@@ -30,9 +30,10 @@ func TestCreateWaitsForTheCertificate(t *testing.T) {
 		code int
 		file string
 	}{
-		"the nodes run":   {v1alpha1.NetworkStatus{State: model.RunningActive}, 0, certificate},
-		"it fails":        {v1alpha1.NetworkStatus{State: model.StateFailed}, exitFailed, "earlier"},
-		"it finds a disk": {creating(metav1.Condition{Type: model.ConditionAvailable, Reason: model.ReasonDisksFound}), exitFailed, "earlier"},
+		"the nodes run":                {v1alpha1.NetworkStatus{State: model.RunningActive}, 0, certificate},
+		"an earlier one has left data": {creating(metav1.Condition{Type: "Ready", Reason: v1alpha1.ReasonEarlierData}), exitFailed, "earlier"},
+		"it fails":                     {v1alpha1.NetworkStatus{State: model.StateFailed}, exitFailed, "earlier"},
+		"it finds a disk":              {creating(metav1.Condition{Type: model.ConditionAvailable, Reason: model.ReasonDisksFound}), exitFailed, "earlier"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Chdir(t.TempDir())

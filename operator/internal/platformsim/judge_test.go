@@ -35,6 +35,7 @@ func (w *world) watchNetwork() {
 		w.hasServed[n.UID] = true
 	case w.condition(model.ConditionAvailable).Reason == model.ReasonDisksFound:
 		w.hasServed[n.UID] = false // whoever now removes the disks asks for an empty service
+		w.hasFound[n.UID] = true
 	}
 	for _, o := range all[*v1alpha1.Operation](&w.api) {
 		if o.Spec.Kind == model.KindRecover && o.Status.EndedAt == nil && o.Labels[labelRestored] == "" {
@@ -84,8 +85,9 @@ func (w *world) judgeStart(pod *corev1.Pod) {
 		w.find("second service: the operator founds one for a Network that has served")
 	default:
 		for _, c := range w.claims() {
-			// The disks of a deleted network stay beside a new one, which says so in DisksKept.
-			inUse := c.DeletionTimestamp == nil && c.Labels[v1alpha1.LabelRetained] == ""
+			// A person can let a Network start beside the disks of a deleted one. A tool can also restore them later.
+			isAllowed := pods.IgnoresEarlier(network) || c.Labels[labelRestored] != "" || w.hasFound[network.UID]
+			inUse := c.DeletionTimestamp == nil && (c.Labels[v1alpha1.LabelRetained] == "" || !isAllowed)
 			if inUse && slices.ContainsFunc(w.commits, w.volumes[c.UID].has) {
 				w.find("second service: the operator founds one although the claim %s has commits", c.Name)
 			}
@@ -162,6 +164,7 @@ var remedies = []struct {
 	says string
 	do   func(*world)
 }{
+	{"To start without that data", (*world).ignoreEarlierData},
 	{"A deletion of the network would remove them", (*world).createAgain},
 	{"If a disk is lost for good, delete its PersistentVolumeClaim", (*world).deleteDestroyedClaims},
 	{"restore the network from a backup", (*world).createAgain}, // there is none
@@ -176,6 +179,12 @@ var remedies = []struct {
 
 // createAgain deletes the Network. settle applies its file again.
 func (w *world) createAgain() { w.deleteAll("Network") }
+
+func (w *world) ignoreEarlierData() {
+	edit(&w.api, w.network(), func(n *v1alpha1.Network) {
+		metav1.SetMetaDataAnnotation(&n.ObjectMeta, v1alpha1.AnnotationIgnoreEarlier, string(n.UID))
+	})
+}
 
 func (w *world) deleteDestroyedClaims() {
 	for _, c := range w.claims() {

@@ -153,6 +153,7 @@ type world struct {
 	discarded      map[*volume]bool
 	hasServed      map[types.UID]bool // by Network
 	askedToRecover map[types.UID]bool // the same
+	hasFound       map[types.UID]bool // the same: it has reported DisksFound
 	events         []string
 	lastTold       string
 	finding        string
@@ -183,7 +184,7 @@ func run(t *testing.T, dirs directories, plan script) (w *world) {
 		w = &world{
 			plan: plan, dirs: dirs, log: slog.New(slog.DiscardHandler), began: time.Now(),
 			volumes: map[types.UID]*volume{}, quotas: map[string]int{}, discarded: map[*volume]bool{},
-			hasServed: map[types.UID]bool{}, askedToRecover: map[types.UID]bool{},
+			hasServed: map[types.UID]bool{}, askedToRecover: map[types.UID]bool{}, hasFound: map[types.UID]bool{},
 		}
 		if *traceFlag {
 			w.log = slog.New(slog.NewTextHandler(os.Stdout, nil))

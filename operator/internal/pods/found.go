@@ -41,6 +41,10 @@ func (d *Driver) Keep(ctx context.Context, network string, ordinal int) error {
 
 // OpenedService implements driver.Driver.
 func (d *Driver) OpenedService(ctx context.Context, network string) (ordinal int, certificate string, err error) {
+	err = d.refuseOlderCopy(ctx, network)
+	if err != nil {
+		return 0, "", err
+	}
 	best, err := d.furthestOfNodes(ctx, network, Service)
 	if err != nil {
 		return 0, "", err

@@ -55,7 +55,8 @@ func (s *Store) AddControllers(m manager.Manager, stores backupstore.Policy) err
 		}
 		return []reconcile.Request{{NamespacedName: types.NamespacedName{Namespace: namespace, Name: name}}}
 	}
-	schedules := &schedules{Store: s, stores: stores}
+	s.stores = stores
+	schedules := &schedules{Store: s}
 	return errors.Join(
 		add("networks", &v1alpha1.Network{}, s.Reconcile, func(_ context.Context, o client.Object) []reconcile.Request {
 			return to(o.GetNamespace(), o.(*v1alpha1.Operation).Spec.Network) //nolint:forcetypeassert // the watch is for operations

@@ -248,6 +248,13 @@ func (s *Store) adopt(ctx context.Context, o *v1alpha1.Network) (again time.Dura
 	if err != nil {
 		return 0, s.complain(ctx, o, "InvalidSpec", err.Error())
 	}
+	earlier, err := s.earlierData(ctx, o)
+	if err != nil {
+		return 0, err
+	}
+	if earlier != "" {
+		return earlierPause, s.complain(ctx, o, v1alpha1.ReasonEarlierData, earlier)
+	}
 	if from := o.Spec.RestoreFrom; from != nil && o.Annotations[v1alpha1.AnnotationRestore] == "" {
 		source, why, err := s.restoreSource(ctx, o.Namespace, o.Spec.LedgerType(), from)
 		if err != nil {

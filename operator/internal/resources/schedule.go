@@ -29,10 +29,7 @@ import (
 const deleteStalled = 2 * time.Minute
 
 // schedules makes the backups of ScheduledBackups.
-type schedules struct {
-	*Store
-	stores backupstore.Policy
-}
+type schedules struct{ *Store }
 
 // reconcile makes the backup that is due, and removes old ones. The name of a backup has the time at which it
 // was due, so that there is only one. After a time without an operator, only the last one is made.

@@ -42,7 +42,7 @@ func TestDamagedOrMissingBackupDisplacesNoGoodOne(t *testing.T) {
 		t.Fatal(err)
 	}
 	deleted := &deletions{}
-	s := &schedules{Store: &Store{client: deleted}, stores: backupstore.Policy{Named: map[string]backupstore.Store{"default": st}}}
+	s := &schedules{Store: &Store{client: deleted, stores: backupstore.Policy{Named: map[string]backupstore.Store{"default": st}}}}
 	err = s.prune(t.Context(), &v1alpha1.ScheduledBackup{Spec: v1alpha1.ScheduledBackupSpec{Keep: 1}}, made)
 	if err != nil || !slices.Equal(deleted.names, []string{"old"}) {
 		t.Errorf("got %v, %v, want only the oldest deleted", deleted.names, err)

@@ -26,6 +26,7 @@ import (
 
 	"synod/internal/base/backoff"
 	"synod/internal/base/ctxtime"
+	"synod/internal/managed/backup/backupstore"
 	"synod/internal/managed/model"
 	"synod/operator/api/v1alpha1"
 	"synod/operator/internal/pods"
@@ -63,6 +64,7 @@ type Store struct {
 	now    func() time.Time
 
 	hasDefaultStore bool
+	stores          backupstore.Policy // of AddControllers
 
 	releases pods.Releases
 	watchers model.Watchers
