@@ -88,6 +88,8 @@ const (
 	// AnnotationDeleted: the management API has deleted the network. The resource goes last, so that
 	// the deletion can still be canceled.
 	AnnotationDeleted = Group + "/deleted"
+	// AnnotationBlocked: somebody has deleted the network despite its protection. Its disks then stay, whatever its policy says.
+	AnnotationBlocked = Group + "/deletion-blocked"
 	// AnnotationRestore has the backup that replaces the network's data, JSON, or null.
 	AnnotationRestore = Group + "/restore"
 	// AnnotationBackupChooser says who has set spec.backup.uri through the management API, JSON.

@@ -209,3 +209,17 @@ func TestRecoveryAvoidsADiskWithAGapAndKeepsIt(t *testing.T) {
 		b.wantDisks(errors.Join(b.Stop(t.Context(), "money/bank", 0, false), b.Stop(t.Context(), "money/bank", 1, false)), "bank-0 bank-1")
 	}
 }
+
+func TestDisksStayAfterADeletionThatWasBlocked(t *testing.T) {
+	b := newBench(t)
+	b.start(spec(driver.KindJoin))
+	b.bind("bank-0", goes)
+	n := bank()
+	testkit.NoError(t, b.Client.Get(t.Context(), inMoney("bank"), n))
+	n.Annotations[v1alpha1.AnnotationBlocked] = "true"
+	n.Annotations[v1alpha1.AnnotationDeleted] = "true"
+	n.Spec.DeletionPolicy = v1alpha1.PolicyDeleteNow
+	testkit.NoError(t, b.Update(t.Context(), n))
+	b.wantDisks(b.Remove(t.Context(), "money/bank"), "bank-0")
+	b.wantPolicy("bank-0", stays)
+}

@@ -153,6 +153,9 @@ func goesWithNetwork(c *corev1.PersistentVolumeClaim, resource *v1alpha1.Network
 }
 
 func givesDisksUp(resource *v1alpha1.Network) bool {
+	if resource.Annotations[v1alpha1.AnnotationBlocked] != "" {
+		return false // ending the protection is then the only way to a restore
+	}
 	return resource.Spec.DeletionPolicy == v1alpha1.PolicyDelete || resource.Spec.DeletionPolicy == v1alpha1.PolicyDeleteNow
 }
 

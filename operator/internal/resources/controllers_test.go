@@ -320,6 +320,9 @@ func TestProtectionDelaysDeletion(t *testing.T) {
 	if c := meta.FindStatusCondition(n.Status.Conditions, "DeletionBlocked"); c == nil || c.Status != metav1.ConditionTrue {
 		t.Errorf("got %+v, want the condition DeletionBlocked", n.Status.Conditions)
 	}
+	if n.Annotations[v1alpha1.AnnotationBlocked] == "" {
+		t.Error("the blocked deletion is not recorded, so deletionPolicy could still remove the disks")
+	}
 	o.patch(n, `{"spec":{"deleteProtection":false}}`)
 	o.await("the network is gone", func() bool { return !o.get(n, "bank") })
 }

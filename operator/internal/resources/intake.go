@@ -53,6 +53,11 @@ func (s *Store) Reconcile(ctx context.Context, key types.NamespacedName) (again 
 		}
 		return s.reconcileOrphans(ctx, key)
 	}
+	isBlocked := !o.DeletionTimestamp.IsZero() && !isDeleted(o)
+	if isBlocked && o.Annotations[v1alpha1.AnnotationBlocked] == "" {
+		annotate(&o.ObjectMeta, v1alpha1.AnnotationBlocked, "true")
+		return 0, s.client.Update(ctx, o, owner)
+	}
 	ended, err := s.repair(ctx, o)
 	if err != nil {
 		return 0, err

@@ -308,7 +308,7 @@ func describe(o *v1alpha1.Network, s model.Status, now time.Time) {
 func blocked(o *v1alpha1.Network) metav1.Condition {
 	return metav1.Condition{
 		Type: "DeletionBlocked", Status: metav1.ConditionTrue, Reason: "DeleteProtection", LastTransitionTime: *o.DeletionTimestamp,
-		Message: "somebody has deleted the network, and it is protected: to remove it, set spec.deleteProtection to false. Kubernetes cannot undo the deletion: with deletionPolicy Retain, the disks stay, and a new network can start from them (spec.restoreFrom.retained)",
+		Message: "somebody has deleted the network, and it is protected: to remove it, set spec.deleteProtection to false. Kubernetes cannot undo the deletion. The disks stay, and a new network can start from them (spec.restoreFrom.retained)",
 	}
 }
 
