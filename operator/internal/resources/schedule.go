@@ -219,6 +219,13 @@ func (s *schedules) prune(ctx context.Context, o *v1alpha1.ScheduledBackup, made
 	if o.Spec.Keep == 0 || len(made) <= int(o.Spec.Keep) {
 		return nil
 	}
+	n := new(v1alpha1.Network)
+	err := s.client.Get(ctx, types.NamespacedName{Namespace: o.Namespace, Name: o.Spec.Network}, n)
+	if err != nil {
+		return client.IgnoreNotFound(err)
+	}
+	// A schedule can outlive its network. The backups of a new one with the name may lack the data of the deleted one.
+	made = slices.DeleteFunc(slices.Clone(made), func(b v1alpha1.Backup) bool { return b.CreationTimestamp.Before(&n.CreationTimestamp) })
 	var failed error
 	var succeeded, restorable int32
 	for i := range made {
