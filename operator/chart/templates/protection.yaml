@@ -149,7 +149,8 @@ spec:
   validationActions: [Deny]
 ---
 # Refuses to delete or replace the keys of the operator member, also with their namespace. They can be the only way to a
-# network's recovery share, even after the network has gone and has left disks or backups.
+# network's recovery share, even after the network has gone and has left disks or backups. It also keeps the records of
+# which namespace may get each share. Without them, a tenant could claim another tenant's share.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -169,17 +170,25 @@ spec:
       - apiGroups: [""]
         apiVersions: [v1]
         operations: [DELETE]
-        resources: [namespaces]
+        resources: [namespaces, configmaps]
   matchConditions:
     # The deletion of a collection has no name in its request.
     - name: the-keys
-      expression: "request.resource.resource == 'namespaces' || oldObject.metadata.name == 'synod-operator-member'"
+      expression: >-
+        request.resource.resource == 'configmaps'
+        ? oldObject.metadata.?labels[?'managed.synod/share-record'].hasValue() && !oldObject.metadata.name.startsWith('restore-')
+        : request.resource.resource == 'namespaces' || oldObject.metadata.name == 'synod-operator-member'
   variables:
     - name: home
       expression: "request.resource.resource == 'namespaces' ? dyn(oldObject.metadata) : dyn(namespaceObject.metadata)"
     - name: allowed
       expression: "has(variables.home.deletionTimestamp) || variables.home.?annotations[?'managed.synod/allow-key-loss'].orValue('') == 'true'"
   validations:
+    - expression: "variables.allowed || request.resource.resource != 'configmaps'"
+      message: >-
+        this ConfigMap is protected from deletion, because it keeps other namespaces from a recovery share.
+        If the backups of its service are gone, run: kubectl annotate namespace {{ .Release.Namespace }} managed.synod/allow-key-loss=true
+      reason: Forbidden
     - expression: "variables.allowed || request.operation == 'UPDATE' && dyn(object).?data == dyn(oldObject).?data"
       message: >-
         the Secret synod-operator-member is protected from deletion, because it can hold the only recovery share of a network, its disks and its backups.

@@ -67,6 +67,12 @@ func TestOperatorsKeysOutliveOneCommand(t *testing.T) {
 		testkit.NoError(t, c.Create(ctx, s))
 		return s
 	}
+	configMap := func(name string, labels map[string]string) *corev1.ConfigMap {
+		m := &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Namespace: "keys", Name: name, Labels: labels}}
+		testkit.NoError(t, c.Create(ctx, m))
+		return m
+	}
+	record := map[string]string{"managed.synod/share-record": "true"}
 	deleting := func(o client.Object) func() error { return func() error { return c.Delete(ctx, o, client.DryRunAll) } }
 	keys, home := secret("keys", "synod-operator-member"), &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: "keys"}}
 	losses := map[string]func() error{
@@ -75,13 +81,16 @@ func TestOperatorsKeysOutliveOneCommand(t *testing.T) {
 		"delete all Secrets": func() error {
 			return c.DeleteAllOf(ctx, &corev1.Secret{}, client.InNamespace("keys"), client.DryRunAll)
 		},
-		"replace the keys": merging(ctx, c, keys, `{"stringData":{"key":"two"}}`),
-		"remove the keys":  merging(ctx, c, keys, `{"data":null}`),
+		"delete a share's record": deleting(configMap("share-0a", record)),
+		"replace the keys":        merging(ctx, c, keys, `{"stringData":{"key":"two"}}`),
+		"remove the keys":         merging(ctx, c, keys, `{"data":null}`),
 	}
 	for what, request := range losses {
 		becomes(t, what, "kubectl annotate namespace keys managed.synod/allow-key-loss=true", request)
 	}
 	becomes(t, "label the Secret", "", merging(ctx, c, keys, `{"metadata":{"labels":{"saved":"yes"}}}`))
+	becomes(t, "end a permission to restore", "", deleting(configMap("restore-0a.bank", record)))
+	becomes(t, "delete another ConfigMap", "", deleting(configMap("other", nil)))
 	becomes(t, "delete another Secret", "", deleting(secret("keys", "other")))
 	becomes(t, "delete one in another namespace", "", deleting(secret("bank", keys.Name)))
 	becomes(t, "delete another namespace", "", deleting(&corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: apiserver.Namespace(t, c)}}))
