@@ -88,7 +88,7 @@ imagePullSecrets:
 
 {{/* Not empty if a proxy's URL has a password. The URLs are then in a Secret, because more people may read pods. */}}
 {{- define "synod.hasProxyPassword" -}}
-{{ if printf "%s %s" .Values.proxy.https .Values.proxy.http | contains "@" }}true{{ end }}
+{{ if print (.Values.proxy).https (.Values.proxy).http | contains "@" }}true{{ end }}
 {{- end }}
 
 {{- define "synod.proxy" -}}
@@ -120,5 +120,5 @@ values.yaml. The new Release would then have the hash of the old binary, and a R
 {{- if ne (toString .Values.valuesID) (index .Chart.Annotations "managed.synod/values-id") }}
 {{- fail "the values have the defaults of another chart, such as the hash of its binaries: use --reset-then-reuse-values instead of --reuse-values. If you have copied values.yaml, keep only the lines that you have changed" }}
 {{- end }}
-{{- if .Values.seat.create }}true{{ end }}
+{{- if (.Values.seat).create }}true{{ end }}
 {{- end }}
