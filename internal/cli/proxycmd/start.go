@@ -44,7 +44,7 @@ func reasonToWait(err error) error {
 	switch {
 	case waitsForMembers(err):
 		return fmt.Errorf("the proxy waits until members have finished the recovery: %w", err)
-	case client.StageOf(err) == client.StageConnection:
+	case client.StageOf(err) == client.StageConnection && !errors.Is(err, client.ErrNoRoots):
 		return fmt.Errorf("the proxy waits until a node serves: %w", err)
 	}
 	return nil

@@ -4,6 +4,7 @@ import (
 	"bufio"
 	"context"
 	"crypto/tls"
+	"errors"
 	"io"
 	"net"
 	"net/http"
@@ -66,8 +67,14 @@ func (p *earlyProxy) awaitLine(text string) {
 	}
 }
 
-func (p *earlyProxy) startNode(id *fakeledger.Identity) {
-	node := httptest.NewUnstartedServer(fakeledger.NewAs(id))
+// startNode starts a node whose interface does not accept the missing paths.
+func (p *earlyProxy) startNode(id *fakeledger.Identity, missing ...string) {
+	routes := http.NewServeMux()
+	routes.Handle("/", fakeledger.NewAs(id))
+	for _, path := range missing {
+		routes.Handle(path, http.NotFoundHandler())
+	}
+	node := httptest.NewUnstartedServer(routes)
 	node.Listener.Close()
 	node.Listener = testkit.Must(new(net.ListenConfig).Listen(p.t.Context(), "tcp", p.node))
 	node.TLS = &tls.Config{MinVersion: tls.VersionTLS12, Certificates: []tls.Certificate{id.Node}}
@@ -102,5 +109,21 @@ func TestProxyThatHasWaitedRefusesAnotherService(t *testing.T) {
 	err := <-p.ended
 	if client.StageOf(err) != client.StageIdentity {
 		t.Errorf("got %v, want a refused identity", err)
+	}
+}
+
+func TestProxyDoesNotWaitForAServerWithoutRoots(t *testing.T) {
+	t.Parallel()
+	id := fakeledger.NewIdentity(nil)
+	p := startEarly(t, id)
+	p.startNode(id, "/node/root")
+	for lines := bufio.NewScanner(p.output); lines.Scan(); {
+		if strings.Contains(lines.Text(), client.ErrNoRoots.Error()) {
+			t.Fatalf("got the warning %q, want the proxy to exit", lines.Text())
+		}
+	}
+	err := <-p.ended
+	if !errors.Is(err, client.ErrNoRoots) {
+		t.Errorf("got %v, want %v", err, client.ErrNoRoots)
 	}
 }
