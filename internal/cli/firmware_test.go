@@ -99,6 +99,15 @@ func TestClientsSurviveAnUpdateOfTheFirmware(t *testing.T) {
 	s.run(0, approve+"trust.json", "")
 	s.run(0, "member list --policy trust.json", "")
 	s.run(0, "member list --policy renewed.json", "")
+
+	// After a recovery too, a missing signature is no reason to give the trust file up.
+	_, _, measurement = s.updatedTDX(0xf4)
+	id = s.proposeUnread("--service-cert B/cert.pem --action add" + measurement)
+	s.run(0, "proposal vote --as m0 --as m1 --service-cert B/cert.pem "+id, "Accepted")
+	out := s.run(command.ExitUnverified, "trust status --policy trust.json", "(?s).*admits the measurement.*")[0]
+	if strings.Contains(out, command.NewTrustFileHint) {
+		t.Errorf("got the advice for a restore:\n%s", out)
+	}
 }
 
 func TestMembersSignAzuresFirmwareBeforeAnyNodeHasIt(t *testing.T) {

@@ -64,7 +64,8 @@ policy. It checks no evidence. Exit code 3: the file does not accept the service
 			return err
 		}
 		refusal := command.Unverified(errors.New(status.Refusal))
-		if status.Recovery != nil && status.Recovery.Signed >= status.Recovery.Needed {
+		isSigned := status.Recovery != nil && status.Recovery.Signed >= status.Recovery.Needed
+		if isSigned && len(status.Unfollowed) == 0 { // else the status has said which firmware members must sign
 			return hint.Add(refusal, command.NewTrustFileHint)
 		}
 		return refusal
