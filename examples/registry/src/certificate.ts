@@ -29,7 +29,7 @@ const unreadable = () => new Malformed('The first certificate in x5chain (33) ca
 /** Splits DER into the elements that follow each other. */
 function elements(der: Uint8Array): Element[] {
   const all: Element[] = []
-  for (let start = 0; start < der.length; ) {
+  for (let start = 0; start < der.length;) {
     let at = start + 2
     let length = der[start + 1] ?? Number.NaN
     if (length >= 0x80) {

@@ -161,7 +161,7 @@ interface Extended {
 // parseRecords reads records of the form "LENGTH KEY=VALUE\n". Values may be binary, as macOS's attributes are.
 function parseRecords(content: Uint8Array): Extended {
   const found: Extended = {}
-  for (let at = 0; at < content.length; ) {
+  for (let at = 0; at < content.length;) {
     const length = Number(/^\d+(?= )/.exec(textOf(content.subarray(at, at + 12)))?.[0])
     const record = /^\d+ ([^=]+)=(.*)\n$/s.exec(new TextDecoder().decode(content.subarray(at, at + length)))
     if (!record || at + length > content.length) throw refusal('an extended header is damaged')

@@ -11,7 +11,7 @@ export async function readPieces(
   // A browser gives a file that is gone the size 0, and does not open it for an empty slice.
   if (!file.size) return (await read(file))?.byteLength === 0
   const buffer = new Uint8Array(PIECE_SIZE) // the same for all pieces, because the Go code keeps each array that it gets
-  for (let done = 0; done < file.size; ) {
+  for (let done = 0; done < file.size;) {
     const piece = await read(file.slice(done, done + PIECE_SIZE))
     if (!piece?.byteLength) return false
     buffer.set(new Uint8Array(piece))

@@ -175,7 +175,7 @@ export class Ledger {
 
   // page follows links to the first page that has entries, or to the end.
   async page(first: string, signal: AbortSignal, onLoading: () => void, size = PAGE_SIZE): Promise<Page> {
-    for (let link = first; ; ) {
+    for (let link = first; ;) {
       signal.throwIfAborted()
       const whole = await this.get(sized(link, size))
       // JSON can make contents six times as long. One entry always fits.
