@@ -31,6 +31,7 @@ for (const name of inputs.sort()) hash.update(name).update(readFileSync(join(her
 const [stamp, wanted] = [join(here, 'dist/.built'), hash.digest('hex')]
 if (!existsSync(stamp) || readFileSync(stamp, 'utf8') !== wanted) {
   rmSync(join(here, 'dist'), { recursive: true, force: true })
-  run(here, process.execPath, createRequire(import.meta.url).resolve('typescript/bin/tsc'), '-p', '.')
+  const manifest = createRequire(import.meta.url).resolve('typescript/package.json') // the package does not export bin/tsc
+  run(here, process.execPath, join(dirname(manifest), 'bin/tsc'), '-p', '.')
   writeFileSync(stamp, wanted)
 }

@@ -1,9 +1,9 @@
 // Compares the client's public names and types with their snapshot. `make tidy` rewrites the snapshot.
 import assert from 'node:assert/strict'
 import { readFileSync, writeFileSync } from 'node:fs'
-import { test } from 'node:test'
+import { after, test } from 'node:test'
 import { fileURLToPath } from 'node:url'
-import ts from 'typescript'
+import { API, ModifierFlags, ModuleKind, ScriptTarget, SymbolFlags, TypeFormatFlags } from 'typescript/sync'
 
 const inPackage = name => fileURLToPath(new URL(`../${name}`, import.meta.url))
 const snapshot = inPackage('../../internal/repocheck/testdata/interfaces/typescript.txt')
@@ -15,22 +15,25 @@ const entryPoints = Object.entries(exports).flatMap(([path, target]) => {
   return Object.entries(target).map(([condition, files]) => ({ name: `${path} (${condition})`, ...files }))
 })
 
-const program = ts.createProgram(
+const compiler = new API()
+after(() => compiler.close())
+const program = compiler.createProgram(
   entryPoints.map(entry => inPackage(entry.types)),
-  { strict: true, target: ts.ScriptTarget.ES2022, module: ts.ModuleKind.NodeNext, types: [] },
+  { strict: true, target: ScriptTarget.ES2022, module: ModuleKind.NodeNext, types: [] },
 )
-const checker = program.getTypeChecker()
+const { checker } = program.getProject()
 
 /** Each alternative of a union has its own line, so that a diff shows which one has changed. */
 function* describeType(name, type) {
-  for (const part of type.isUnion() ? type.types : [type]) {
-    yield `${name}: ${checker.typeToString(part, undefined, ts.TypeFormatFlags.NoTruncation)}`
+  for (const part of type.isUnionType() ? type.getTypes() : [type]) {
+    yield `${name}: ${checker.typeToString(part, undefined, TypeFormatFlags.NoTruncation)}`
   }
 }
 
 function* describeSignature(name, signature) {
-  const { parameters } = signature
-  const required = parameters.filter(parameter => !checker.isOptionalParameter(parameter.valueDeclaration)).length
+  const parameters = signature.getParameters()
+  const declarations = parameters.map(parameter => parameter.valueDeclaration.resolve())
+  const required = declarations.filter(declaration => !checker.isOptionalParameter(declaration)).length
   for (let count = required; count <= parameters.length; count++) yield `${name} number of arguments: ${count}`
   for (const [i, parameter] of parameters.entries()) {
     const type = checker.getTypeOfSymbol(parameter)
@@ -50,22 +53,22 @@ function* describeValue(name, type) {
 
 function* describeMembers(name, type) {
   for (const member of type.getProperties()) {
-    const declaration = member.valueDeclaration
+    const declaration = member.valueDeclaration?.resolve()
     if (!declaration || program.isSourceFileDefaultLibrary(declaration.getSourceFile())) continue
-    if (member.name.startsWith('#') || ts.getCombinedModifierFlags(declaration) & ts.ModifierFlags.Private) continue
+    if (member.name.startsWith('#') || declaration.modifierFlags & ModifierFlags.Private) continue
     yield* describeValue(`${name}.${member.name}`, checker.getTypeOfSymbol(member))
   }
 }
 
 function* describeExport(exported, isValue) {
   const { name } = exported
-  const symbol = exported.flags & ts.SymbolFlags.Alias ? checker.getAliasedSymbol(exported) : exported
+  const symbol = exported.flags & SymbolFlags.Alias ? checker.getAliasedSymbol(exported) : exported
   const [type, value] = [checker.getDeclaredTypeOfSymbol(symbol), checker.getTypeOfSymbol(symbol)]
   if (!type.isClassOrInterface()) return yield* describeValue(name, isValue ? value : type)
   yield* describeMembers(name, type)
   if (!isValue) return
   yield* describeMembers(`static ${name}`, value)
-  for (const base of type.getBaseTypes()) yield `${name} extends: ${base.symbol.name}`
+  for (const base of type.getBaseTypes()) yield `${name} extends: ${base.getSymbol().name}`
   for (const signature of value.getConstructSignatures()) yield* describeSignature(`new ${name}`, signature)
 }
 
