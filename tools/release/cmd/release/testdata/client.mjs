@@ -1,7 +1,7 @@
 // The TypeScript client's part of job.sh: "append" saves a receipt, and "verify" checks it offline.
 import assert from 'node:assert/strict'
 import { readFileSync as read, writeFileSync } from 'node:fs'
-import { connect, ReceiptError, verifyCoseReceipt } from 'synod-client'
+import { connect, ReceiptError, verifyReceipt } from 'synod-client'
 
 const { POLICY, SYNOD_SERVICE_CERT, SYNOD_URL, SYNOD_USER } = process.env
 const serviceCertificate = read(SYNOD_SERVICE_CERT)
@@ -14,9 +14,8 @@ if (process.argv[2] === 'append') {
   writeFileSync('typescript.json', JSON.stringify(result))
   await service.close()
 } else {
-  const { receipt, transactionId } = JSON.parse(read('typescript.json'))
-  const bytes = Buffer.from(receipt.bytes, 'base64')
-  await verifyCoseReceipt(bytes, { serviceCertificate, transactionId })
+  const { bytes } = await verifyReceipt(read('typescript.json'), { serviceCertificate })
+  await verifyReceipt(bytes, { serviceCertificate })
   bytes[bytes.length - 1] ^= 1
-  await assert.rejects(verifyCoseReceipt(bytes, { serviceCertificate, transactionId }), ReceiptError)
+  await assert.rejects(verifyReceipt(bytes, { serviceCertificate }), ReceiptError)
 }
