@@ -81,7 +81,7 @@ func loadRouter(args api.OnLoadArgs) (api.OnLoadResult, error) {
 	if class := routerClass.FindSubmatch(source); class != nil {
 		source = fmt.Appendf(source, "\nimport { builtEarly } from %q;\n%s = builtEarly(%[2]s);\n", routerAPI, class[1])
 	} else {
-		result.Warnings = []api.Message{{Text: "the build does not know this version of Hono, so each request builds the router again. Hono 4.13 is known"}}
+		result.Warnings = []api.Message{{Text: "the build does not know this version of Hono, so each request builds the router again. Hono 4.13 and 5.0 are known"}}
 	}
 	result.Contents = new(string(source))
 	return result, nil

@@ -26,10 +26,10 @@ type patch struct {
 }
 
 var patches = []patch{
-	{ // Each file has one place with an exception and its context.
-		owner: "package hono", files: `hono/dist/(compose|hono-base)\.js`, needsFetch: true,
-		place:       regexp.MustCompile(`(context)\.error = err;|#handleError\(err, (c)\) \{`),
-		replacement: "$0 noteThrown(err, $1$2);",
+	{ // Each file has one place with an exception and its context. Hono 4 lacks the last file.
+		owner: "package hono", files: `hono/dist/(compose|hono-base|helper/handler/compose-handlers)\.js`, needsFetch: true,
+		place:       regexp.MustCompile(`(context)\.error = (?:err|error);|#handleError\(err, (c)\) \{|(c)\.error = toError\(err\);`),
+		replacement: "$0 noteThrown(err, $1$2$3);",
 		end:         fmt.Sprintf("import { noteThrown } from %q;", thrownAPI),
 	},
 	{ // The calls of handlers, since applications also catch what fetch rejects with.

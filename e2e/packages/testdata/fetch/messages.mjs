@@ -62,7 +62,7 @@ export default async () => {
   }
   // A usual request needs none of these, even if middleware copies the response.
   for (const name of ["ReadableStream", "TextDecoder", "TextEncoder", "AbortController"]) globalThis[name] = undefined;
-  const { statusCode, headers } = await post(app, '{"a":"ä"}');
+  const { statusCode, headers } = await post(app, '{"a":"ä"}', { headers: { "content-type": "application/json" } });
   if (statusCode !== 200 || headers["x-late"] !== "yes") faults.push({ statusCode, headers });
   return faults;
 };

@@ -2,6 +2,7 @@
 import { Hono } from "hono";
 import { getRouterName } from "hono/dev";
 import { Hono as Quick } from "hono/quick";
+import { routePath } from "hono/route";
 import { RegExpRouter } from "hono/router/reg-exp-router";
 import { Hono as Tiny } from "hono/tiny";
 import { handler } from "synod:fetch";
@@ -9,7 +10,7 @@ import { handler } from "synod:fetch";
 let calls = 0;
 function say(c) {
   calls++;
-  return c.text(c.req.routePath);
+  return c.text(routePath(c));
 }
 
 const kinds = {

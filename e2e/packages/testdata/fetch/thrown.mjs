@@ -1,5 +1,6 @@
 // A success after an exception drops the writes, wherever Hono has caught it.
 import { Hono } from "hono";
+import { composeHandlers } from "hono/handler";
 import { HTTPException } from "hono/http-exception";
 import { handler } from "synod:fetch";
 
@@ -12,6 +13,8 @@ const cases = {
   alone: [true, new Hono().get("/x", fail).onError(sorry)],
   later: [true, new Hono().get("/x", async () => fail(await 0)).onError(sorry)],
   composed: [true, new Hono().use(pass).get("/x", fail).onError(sorry)],
+  called: [true, new Hono().get("/x", (c) => composeHandlers(pass, fail)(c)).onError(sorry)],
+  text: [true, new Hono().use(pass).get("/x", () => { throw "half done"; }).onError(sorry)],
   routed: [true, new Hono().route("/", new Hono().get("/x", fail).onError(sorry))],
   based: [true, new Hono().basePath("/x").get("/", fail).onError(sorry)],
   replaced: [true, new Hono().use(async (c, next) => { await next(); c.res = new Response("fine"); }).get("/x", fail)],

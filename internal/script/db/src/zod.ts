@@ -14,6 +14,9 @@ const HOOK = 'synod.beforeSnapshot'
 /** A getter in a shape can make new schemas without end. */
 const SCHEMAS_MAX = 2000
 
+/** Since version 4.7, Zod compiles an object only at its third use. */
+const USES = 3
+
 const schemas = new Set<ZodSchema>()
 
 /** Waits for the end of loading, since a schema may refer to one that is declared later. Ignores other libraries. */
@@ -42,11 +45,13 @@ function compileAll(): void {
   }
   const value = new Proxy({}, { get: stop, has: stop, ownKeys: stop })
   for (const { _zod: zod } of schemas) {
-    try {
-      addParts(zod.def)
-      if (zod.def.type === 'object') zod.parse({ value, issues: [] }, { async: false })
-    } catch {
-      // If the schema itself is at fault, it throws again at a write.
+    for (let use = 0; use < USES; use++) {
+      try {
+        if (use === 0) addParts(zod.def)
+        if (zod.def.type === 'object') zod.parse({ value, issues: [] }, { async: false })
+      } catch {
+        // If the schema itself is at fault, it throws again at a write.
+      }
     }
   }
 }
