@@ -20,6 +20,8 @@ type Earlier struct {
 	Found bool
 	// Claims are retained, and Volumes have lost their claims. Both may have a ledger.
 	Claims, Volumes []string
+	// claimedAgain had lost their claims too, and now have those of kubectl synod disks claim.
+	claimedAgain []string
 }
 
 // EarlierDisks returns what networks with the name of n have left.
@@ -52,7 +54,12 @@ func EarlierDisks(ctx context.Context, from client.Reader, n *v1alpha1.Network) 
 		stays := v.Spec.PersistentVolumeReclaimPolicy == corev1.PersistentVolumeReclaimRetain && !volumes.IsFreed(v)
 		// The phase would not do: Kubernetes changes it some time after the deletion of the claim.
 		hasClaim := slices.ContainsFunc(staying, func(c corev1.PersistentVolumeClaim) bool { return c.Spec.VolumeName == v.Name })
-		if ok && network.Namespace == n.Namespace && stays && !hasClaim && mayHaveLedger(volumes.NewClaim(v)) {
+		newClaim := volumes.NewClaim(v)
+		switch {
+		case !ok || network.Namespace != n.Namespace:
+		case slices.Contains(e.Claims, newClaim.Name):
+			e.claimedAgain = append(e.claimedAgain, v.Name)
+		case stays && !hasClaim && mayHaveLedger(newClaim):
 			e.Volumes = append(e.Volumes, v.Name)
 		}
 	}
@@ -95,10 +102,11 @@ func (d *Driver) refuseOlderCopy(ctx context.Context, network string) error {
 		return err
 	}
 	e, err := EarlierDisks(ctx, d.o.Direct, n)
-	if err != nil || len(e.Volumes) == 0 {
+	originals := slices.Concat(e.Volumes, e.claimedAgain)
+	if err != nil || len(originals) == 0 {
 		return err
 	}
 	return &model.Error{Code: model.CodeOperationNotAllowed, Message: fmt.Sprintf(
 		"The volumes %s have lost their claims, and may be newer than the disks that the network has found. %s To recover without them, first run: %s",
-		strings.Join(e.Volumes, " "), e.Advice(n), IgnoreCommand(n))}
+		strings.Join(originals, " "), e.Advice(n), IgnoreCommand(n))}
 }

@@ -12,13 +12,15 @@ import (
 	"synod/internal/managed/model"
 	"synod/internal/managed/provision/driver"
 	"synod/operator/api/v1alpha1"
+	"synod/operator/internal/volumes"
 )
 
 func TestEarlierDisksAreThoseThatMayHaveALedger(t *testing.T) {
 	b := newBench(t)
 	want := func(when, want string) {
 		t.Helper()
-		got := fmt.Sprint(testkit.Must(EarlierDisks(t.Context(), b.Client, bank())))
+		e := testkit.Must(EarlierDisks(t.Context(), b.Client, bank()))
+		got := fmt.Sprintf("{%v %v %v}", e.Found, e.Claims, e.Volumes)
 		if got != want {
 			t.Errorf("%s: got %s, want %s", when, got, want)
 		}
@@ -50,11 +52,20 @@ func TestSnapshotIsNotRecoveredBesideTheOriginalVolumes(t *testing.T) {
 	b.bind("bank-0", goes)
 	b.wantPolicy("bank-0", stays)
 	b.release("bank-0")
-	_, _, err := b.OpenedService(t.Context(), "money/bank")
-	refusal, ok := errors.AsType[*model.Error](err)
-	if !ok || !strings.Contains(refusal.Message, "The volumes bank-0 have lost their claims") {
-		t.Errorf("got %v, want a refusal that names the volume", err)
+	wantRefusal := func(when string) {
+		t.Helper()
+		_, _, err := b.OpenedService(t.Context(), "money/bank")
+		refusal, ok := errors.AsType[*model.Error](err)
+		if !ok || !strings.Contains(refusal.Message, "The volumes bank-0 have lost their claims") {
+			t.Errorf("%s: got %v, want a refusal that names the volume", when, err)
+		}
 	}
+	wantRefusal("without a claim")
+	v := b.volume("bank-0")
+	claim := volumes.NewClaim(v)
+	testkit.NoError(t, b.Create(t.Context(), claim))
+	testkit.NoError(t, volumes.Patch(t.Context(), b.Client, v, claim, volumes.Reserve))
+	wantRefusal("after kubectl synod disks claim")
 	n := bank()
 	testkit.NoError(t, b.Client.Get(t.Context(), inMoney("bank"), n))
 	n.Annotations[v1alpha1.AnnotationIgnoreEarlier] = string(n.UID)
