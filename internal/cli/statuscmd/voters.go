@@ -9,7 +9,7 @@ func (r *report) checkVoters() {
 		return
 	}
 	wait := r.Nodes.WritesWait
-	remedy := "start the missing nodes"
+	remedy := "start the missing nodes. If they are gone for good, scale a managed network down, or vote for a lower number with set_node_data"
 	if wait.StatedBy == "" {
 		remedy = "start the other hosts, or remove the seats that will stay empty"
 	}
