@@ -30,6 +30,7 @@ difference](differences.md). Any other failure is "FAILED".
 BUILD = """**All results are of one build: that of commit `{commit}`, of {date}.** They also hold for later commits that leave the nodes' code as it is.
 <!-- product {product} -->
 """
+SETTINGS = "Nodes have the configuration that the suites write. Some tests contradict one of Synod's defaults, so their rows add a setting.\n\n"
 PEER = "- The suites of CCF {release} are those of {version} at commit `{commit}`, of {date}: {age} older than this build.\n"
 
 
@@ -80,6 +81,11 @@ def remarks() -> dict[str, dict[str, Any]]:
 
 def remark(row: Row) -> dict[str, Any]:
     return remarks().get(row.number, {})
+
+
+def settings() -> dict[str, dict[str, Any]]:
+    """What some rows add to the nodes' configuration, by the names that stage.sh knows."""
+    return remarks()["settings"]
 
 
 def inapplicable(row: Row) -> str | None:
@@ -191,7 +197,9 @@ def render(results: dict[str, Result], build: Build, peers: dict[int, Peer]) -> 
                 passed[title].append(row)
             else:
                 exceptions.append((row.number, f"`{row.name}`", *result))
+    changes = [(setting["text"], ", ".join(setting["rows"])) for setting in settings().values()]
     parts = {
+        "Settings": SETTINGS + table(("Setting, and what the tests expect", "Rows"), changes),
         "Exceptions": table(("Row", "Sub-run", "Result", "Reason"), exceptions),
         "Passed": listing(passed),
         "Not run": listing(not_run),

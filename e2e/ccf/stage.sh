@@ -1,8 +1,8 @@
 # shellcheck shell=bash
 # Sourced by run and app: sets up Python and a stage, a directory in which our
 # binaries are where CCF's Python infrastructure looks for CCF's. Wants repo, and
-# takes stage, binaries and release (6) if they are set; sets tree, cache, stage,
-# build, venv and the environment.
+# takes stage, binaries, settings and release (6) if they are set; sets tree, cache,
+# stage, build, venv and the environment.
 : "${CCF_TREE:?set CCF_TREE to a checkout of CCF}"
 tree=$(cd "$CCF_TREE" && pwd)
 [ -f "$tree/tests/config.jinja" ] || { echo "$tree is not a checkout of CCF" >&2; exit 2; }
@@ -40,16 +40,17 @@ for name in cddl doc samples tests python js src; do
 done
 cp "$tree/tests/config.jinja" "$tree/python/utils/keygenerator.sh" "$tree/python/utils/submit_recovery_share.sh" "$build/"
 chmod +x "$build"/*.sh
-# Some of CCF's tests need a response before the commit, or a read without a quorum.
-[ -n "${SYNOD_DEFAULT_TIMING-}" ] || sed -i '0,/^{$/s//{"early_responses": true,/' "$build/config.jinja"
-# Others expect that a node which joins from a snapshot lacks the earlier ledger files.
-[ -n "${SYNOD_DEFAULT_TIMING-}" ] || sed -i 's/"chunk_size":/"fetch_missing_files": false, &/' "$build/config.jinja"
-# Before 7.0, CCF's tests fetch snapshots without a credential, and open no interface for that. SnapshotRead would
-# also change the meaning of their ranges.
-if [ "$binaries" = "$repo/bin" ] && ! grep -qs enabled_operator_features "$tree/tests/infra/interfaces.py"; then
-  opened='"enabled_operator_features": ["LedgerChunkRead"], "bind_address"'
-  sed -i "s/rpc_interfaces|tojson/&|replace('\"bind_address\"', '$opened')/" "$build/config.jinja"
-fi
+# Nodes have their defaults, except for the settings that remarks.toml gives to a row.
+for setting in ${settings-}; do
+  case $setting in
+    early_responses) edit='0,/^{$/s//{"early_responses": true,/' ;;
+    fetch_missing_files) edit='s/"chunk_size":/"fetch_missing_files": false, &/' ;;
+    # SnapshotRead would also change the meaning of the tests' ranges.
+    LedgerChunkRead) edit="s/rpc_interfaces|tojson/&|replace('\"bind_address\"', '\"enabled_operator_features\": [\"LedgerChunkRead\"], \"bind_address\"')/" ;;
+    *) echo "stage.sh does not know the setting $setting of remarks.toml" >&2; exit 2 ;;
+  esac
+  sed -i "$edit" "$build/config.jinja"
+done
 # The package's command-line tools, without installing the package.
 for tool in ccf_cose_sign1:sign_cli ccf_cose_sign1_prepare:prepare_cli ccf_cose_sign1_finish:finish_cli; do
   printf '#!/bin/sh\nexec "%s" -c "import ccf.cose; ccf.cose.%s()" "$@"\n' "$venv/bin/python3" "${tool#*:}" >"$stage/bin/${tool%:*}"
