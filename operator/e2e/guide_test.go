@@ -38,6 +38,11 @@ func TestGuideLeadsToTheFirstWrite(t *testing.T) {
 		return harness.Commands(t, harness.PageSection(t, guidePage, section), least)
 	}
 
+	// The guide's command writes a chart for this test's registry. Later tests need the one for the archives.
+	file := testkit.Repo(".cache/images/synod-chart.tgz")
+	packed := testkit.Must(os.ReadFile(file))
+	t.Cleanup(func() { testkit.NoError(t, os.WriteFile(file, packed, 0o600)) })
+
 	// The compiler needs this machine's network. All later commands run in that of the cluster.
 	build, install, _ := strings.Cut(blocks("Install", 1)[0], "\n")
 	words := strings.Fields(strings.Replace(build, "registry.example.com", s.registry(), 1))
