@@ -185,7 +185,7 @@ func TestApproveNamesAHistoryThatNoNodeCanProve(t *testing.T) {
 
 	const line = approve + "--as m0 --as m1 --policy A.json --next-identity B/cert.pem"
 	l.run(command.ExitUnverified, line, "(?s)cannot prove that it continues.*--accept-loss 1,")
-	l.run(0, line+" --accept-loss 1", "(?s)older trust files cannot follow.*"+hasSigned+".*make a new trust file")
+	l.run(0, line+" --accept-loss 1", "(?s)older trust files cannot follow.*"+hasSigned+".*does not accept the new key.*synod identity get .*synod trust write")
 }
 
 func TestCopyBringsBackNoMachineThatAReaderHasSeenBanned(t *testing.T) {
