@@ -43,12 +43,12 @@ func startEarly(t *testing.T, trusted *fakeledger.Identity) *earlyProxy {
 	ctx, stop := context.WithCancel(t.Context())
 	go func() { // Goroutine: the cleanup ends the proxy, and reads its output to the end.
 		p.ended <- c.ExecuteContext(ctx)
-		writer.Close()
+		_ = writer.Close()
 	}()
 	t.Cleanup(func() {
 		stop()
 		_, _ = io.Copy(io.Discard, reader)
-		reader.Close()
+		_ = reader.Close()
 	})
 	p.awaitLine("the proxy waits until a node serves")
 	return p
@@ -75,7 +75,7 @@ func (p *earlyProxy) startNode(id *fakeledger.Identity, missing ...string) {
 		routes.Handle(path, http.NotFoundHandler())
 	}
 	node := httptest.NewUnstartedServer(routes)
-	node.Listener.Close()
+	testkit.NoError(p.t, node.Listener.Close())
 	node.Listener = testkit.Must(new(net.ListenConfig).Listen(p.t.Context(), "tcp", p.node))
 	node.TLS = &tls.Config{MinVersion: tls.VersionTLS12, Certificates: []tls.Certificate{id.Node}}
 	node.StartTLS()
