@@ -31,7 +31,7 @@ const (
 	wasmFile  = toolDir + "/node_modules/quickjs-wasi/quickjs.wasm"
 
 	// wasmSHA256 pins the engine: the file in the version that package.json names.
-	wasmSHA256 = "4dc2ff0d041a35fa89e2b08158c4fd4b625aafd134a297eb8da33a99f776ee21"
+	wasmSHA256 = "c1241b248bfb581220b8876206020ca88a746cc64e705116bbdf5e4db800a689"
 
 	// revision changes with whatever this tool writes.
 	revision = "9"
@@ -209,6 +209,10 @@ func translate(wasm []byte) ([]byte, error) {
 		return nil, err
 	}
 	source, err = addGrowHook(source)
+	if err != nil {
+		return nil, err
+	}
+	source, err = mendEquality(source)
 	if err != nil {
 		return nil, err
 	}

@@ -90,13 +90,14 @@ func runDifferential(t testing.TB, e *Engine, source string) outcome {
 
 var differentialTime = time.Date(2026, 11, 23, 12, 0, 0, 0, time.UTC)
 
-// differentialEngines are one engine of each back end with one fixed clock.
+// differentialEngines are one engine of each back end with one fixed clock, and one key for hash tables.
 func differentialEngines(t testing.TB) [2]*Engine {
 	t.Helper()
 	var out [2]*Engine
 	for i, b := range backends {
 		out[i] = newEngineOn(t, b, Config{Now: func() time.Time { return differentialTime }})
 	}
+	out[1].hashKey = out[0].hashKey
 	return out
 }
 

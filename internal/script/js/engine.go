@@ -20,6 +20,8 @@ type Engine struct {
 	// newGuest makes the memory of an instance. Tests replace it, to compare with wazero.
 	newGuest func(hostSide) (guest, error)
 	random   randomness
+	// hashKey seeds QuickJS's hash tables. A caller who knew it could send names that all collide.
+	hashKey [64]byte
 	// govSlots bound how many scripts of governance run at once, and with it memory. Those of
 	// applications are bounded by the front end's queue, for which governance never waits.
 	govSlots chan struct{}
@@ -70,6 +72,7 @@ func NewEngine(cfg Config) (*Engine, error) {
 		e.now = func() time.Time { return now().Add(cfg.Ahead()) }
 	}
 	e.heaps.share, e.heaps.spare = cfg.MemoryBytes, cfg.SpareBytes
+	e.random.read(e.hashKey[:])
 	e.ops = hostTable()
 	e.newGuest = func(h hostSide) (guest, error) { return newTranslated(h), nil }
 	return e, nil

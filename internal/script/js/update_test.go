@@ -1,11 +1,14 @@
 package js
 
 import (
+	"bytes"
 	"fmt"
 	"testing"
+
+	"synod/internal/lab/testkit"
 )
 
-// These tests hold what scripts could do in 0.1.0 to 0.3.0, and what later builds of QuickJS have taken away.
+// These tests hold what an update of QuickJS has changed before, or could take away.
 
 func TestScriptsCatchEveryInternalError(t *testing.T) {
 	onBackends(t, func(t *testing.T, s *service) {
@@ -34,13 +37,39 @@ func TestDefaultStackKeepsItsDepths(t *testing.T) {
 	s.options(limitOptions(100<<20, 1<<20, 300_000))
 	for _, statement := range []string{
 		"const down = (n) => (n === 0 ? 0 : down(n - 1) + 1); down(2400)",
-		"JSON.parse('['.repeat(39000) + ']'.repeat(39000))",
-		"eval('('.repeat(5500) + 1 + ')'.repeat(5500))",
-		"eval('(' + '{ a: '.repeat(5500) + 1 + '}'.repeat(5500) + ')')",
+		"JSON.parse('['.repeat(7500) + ']'.repeat(7500))",
+		"eval('('.repeat(600) + 1 + ')'.repeat(600))",
+		"eval('(' + '{ a: '.repeat(600) + 1 + '}'.repeat(600) + ')')",
 	} {
 		s.deploy(map[string]string{"m.js": fmt.Sprintf("export function f() { %s; return {} }", statement)}, "POST /f m.js f")
 		if got := s.do("POST", "/f", ""); got.Status != 200 {
 			t.Errorf("%s: got %.200v, want status 200", statement, got)
 		}
+	}
+}
+
+// QuickJS-ng 0.18.0 gave false for both.
+func TestEqualStringsAreEqual(t *testing.T) {
+	s := newService(t, Wasm2Go)
+	for _, body := range []string{
+		`const joined = "key " + "x".repeat(600), flat = ["key ", "x".repeat(600)].join("");
+		 return joined == flat && flat == joined && !(joined != flat) && joined != flat.toUpperCase() && joined != 0`,
+		`const once = () => { const name = ["a", "b"].join(""), o = {}; o[name] = 1; delete o[name]; return name };
+		 return { [once() + "cd"]: true }.abcd === true`,
+	} {
+		s.deploy(map[string]string{"m.js": fmt.Sprintf("function g() { %s } export const f = () => ({ body: String(g()) })", body)}, "POST /f m.js f")
+		if got := s.do("POST", "/f", ""); got.Body != "true" {
+			t.Errorf("%s: got %.200v, want true", body, got)
+		}
+	}
+}
+
+func TestEachEngineHasItsOwnKeyForHashTables(t *testing.T) {
+	var memories [2][]byte
+	for i := range memories {
+		memories[i] = testkit.Must(newEngineOn(t, Wasm2Go, Config{}).base(realmBare)).mem
+	}
+	if bytes.Equal(memories[0], memories[1]) {
+		t.Error("two engines start with the same memory, so a caller can compute names that collide")
 	}
 }

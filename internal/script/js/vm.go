@@ -70,7 +70,7 @@ type vm struct {
 	// modules resolves imports while a program is loaded.
 	modules *loader
 	// baseline says that a realm is being built, with a fixed clock and no
-	// randomness, so that equal builds give equal memories.
+	// randomness but Engine.hashKey, so that equal builds give equal memories.
 	baseline bool
 	// reads counts the calls of read.
 	reads int
@@ -429,7 +429,7 @@ func (v *vm) hostClock() int64 {
 func (v *vm) hostRandom(ptr, n int32) {
 	b := v.g.Writable(ptr, int(uint32(n))) //nolint:gosec // the same bits, as the engine reads them
 	if v.baseline {
-		clear(b)
+		copy(b, v.eng.hashKey[:])
 		return
 	}
 	v.read()
