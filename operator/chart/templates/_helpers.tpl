@@ -111,14 +111,20 @@ checksum/proxy: {{ toJson .Values.proxy | sha256sum | trunc 4 | quote }}
 {{- end }}
 
 {{/*
-Not empty if the release is a seat, which has no part of the operator.
-
-Templates ask this first, so it also refuses the defaults of another chart. With --reuse-values, Helm ignores this chart's
-values.yaml. The new Release would then have the hash of the old binary, and a Release never changes.
+Refuses the defaults of another chart. With --reuse-values, Helm ignores this chart's values.yaml.
+The new Release would then have the hash of the old binary, and a Release never changes.
 */}}
-{{- define "synod.isSeat" -}}
+{{- define "synod.checkDefaults" -}}
 {{- if ne (toString .Values.valuesID) (index .Chart.Annotations "managed.synod/values-id") }}
 {{- fail "the values have the defaults of another chart, such as the hash of its binaries: use --reset-then-reuse-values instead of --reuse-values. If you have copied values.yaml, keep only the lines that you have changed" }}
 {{- end }}
+{{- end }}
+
+{{/*
+Not empty if the release is a seat, which has no part of the operator.
+Templates ask this first, so old defaults are refused before a template fails at a value that they lack.
+*/}}
+{{- define "synod.isSeat" -}}
+{{- include "synod.checkDefaults" . }}
 {{- if (.Values.seat).create }}true{{ end }}
 {{- end }}
