@@ -3,7 +3,6 @@ package server
 import (
 	"crypto/x509"
 	"fmt"
-	"net"
 	"net/http"
 	"net/url"
 	"regexp"
@@ -73,11 +72,7 @@ func checkCoverage(shared *endpoint.SharedPort, cert *x509.Certificate) error {
 // names too. After this status, a browser tries again on a new connection (RFC 9110 §15.5.20).
 func refuseNetworks(shared *endpoint.SharedPort, next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		host, _, err := net.SplitHostPort(r.Host)
-		if err != nil {
-			host = r.Host
-		}
-		domain := shared.DomainOf(host)
+		domain := shared.DomainOf(requestedHost(r))
 		if domain == "" {
 			next.ServeHTTP(w, r)
 			return
@@ -93,8 +88,7 @@ func refuseNetworks(shared *endpoint.SharedPort, next http.Handler) http.Handler
 // A proxy may do that too, with one of the server's own hosts.
 func refuseReuse(own []string, next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		host := (&url.URL{Host: r.Host}).Hostname()
-		isHost := func(name string) bool { return strings.EqualFold(name, strings.TrimSuffix(host, ".")) }
+		isHost := func(name string) bool { return strings.EqualFold(name, requestedHost(r)) }
 		mayBeReused := r.ProtoMajor > 1 && r.TLS != nil && r.TLS.ServerName != ""
 		if !mayBeReused || isHost(r.TLS.ServerName) || slices.ContainsFunc(own, isHost) {
 			next.ServeHTTP(w, r)
@@ -103,4 +97,9 @@ func refuseReuse(own []string, next http.Handler) http.Handler {
 		message := "This request has reached the managed server on a connection for another host. If the server has this name too, add it to hosts in the configuration."
 		http.Error(w, message, http.StatusMisdirectedRequest)
 	})
+}
+
+// requestedHost returns the host that a request asks for, without a port or a final dot.
+func requestedHost(r *http.Request) string {
+	return strings.TrimSuffix((&url.URL{Host: r.Host}).Hostname(), ".")
 }
