@@ -30,7 +30,7 @@ func callerHasExpired(err error) bool {
 
 // NewTrustFileHint is for a trust file that is newer than the backup which members have restored. Every command
 // refuses the service by that file, also synod trust write.
-const NewTrustFileHint = "after a restore, a member writes the new trust file without the old one. " +
+const NewTrustFileHint = "if members have restored a backup, or approved a history that no node can prove, a member writes the new trust file without the old one. " +
 	"With the key that members have approved as KEY, run synod identity get --url URL --fingerprint KEY --out restored.pem, " +
 	"and then synod trust write --url URL --service-cert restored.pem --out restored.json. " +
 	"On hardware, give the second command a --policy that lists only the allowed code"

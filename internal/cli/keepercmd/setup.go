@@ -81,7 +81,8 @@ func newSetup(env *command.Env) *cobra.Command {
 	f.Lookup("timeout").Usage = fmt.Sprintf("time limit; if you pass it, also for the requests of the keeper, instead of %s", keeper.DefaultTimeout)
 	f.StringArrayVar(&s.hosts, "host", nil, `certificate of a member who may sign the new key of a recovery on virtual nodes, or "operator"; may be repeated`)
 	f.DurationVar(&s.settings.Wait, "wait", keeper.DefaultWait, "approve a recovery only after the service has had no quorum for this time")
-	f.DurationVar(&s.settings.MaxProofAge, "max-proof-age", keeper.DefaultMaxProofAge, "approve a recovery only if the keeper has verified the service within this time")
+	// checkFlags judges by the longer default, because only the set-up learns the nodes' platform.
+	f.DurationVar(&s.settings.MaxProofAge, "max-proof-age", keeper.VirtualMaxProofAge, "approve a recovery only if the keeper has verified the service within this time")
 	f.Lookup("max-proof-age").DefValue = hours(keeper.DefaultMaxProofAge) + "; " + hours(keeper.VirtualMaxProofAge) + " on virtual nodes"
 	f.DurationVar(&s.settings.Interval, "interval", keeper.DefaultInterval, "pause between two polls")
 	f.StringVar(&s.encryptionKey, "encryption-key", "", "the member's private encryption key (default NAME_enc_privk.pem)")
@@ -134,9 +135,6 @@ func (s *setupCommand) checkFlags(cmd *cobra.Command) error {
 	s.settings.Timeout = keeper.DefaultTimeout
 	if cmd.Flags().Changed("timeout") {
 		s.settings.Timeout = s.conn.Timeout
-	}
-	if !cmd.Flags().Changed("max-proof-age") {
-		s.settings.MaxProofAge = keeper.VirtualMaxProofAge // the longer default, because only the set-up learns the nodes' platform
 	}
 	err := s.settings.Check()
 	if err != nil {

@@ -90,14 +90,7 @@ func readTrustFile(env *command.Env, name string) (string, error) {
 // command finds that state.
 func awaitFirstProof(ctx context.Context, cl *armclient.Client, path string) (*networkResource, error) {
 	for {
-		var got struct {
-			networkResource
-			Properties struct {
-				networkProperties
-				Revision         int64 `json:"revision"`
-				ObservedRevision int64 `json:"observedRevision"`
-			} `json:"properties"`
-		}
+		var got networkResource
 		_, err := cl.Do(ctx, armclient.Call{Method: http.MethodGet, Path: path}, &got)
 		if err != nil {
 			return nil, err
@@ -105,9 +98,7 @@ func awaitFirstProof(ctx context.Context, cl *armclient.Client, path string) (*n
 		proven := got.Properties.condition(model.ConditionHistoryProven)
 		isPolled := proven.Status != "Unknown" || proven.Message != ""
 		if isPolled && got.Properties.ObservedRevision == got.Properties.Revision {
-			net := got.networkResource
-			net.Properties = got.Properties.networkProperties
-			return &net, nil
+			return &got, nil
 		}
 		err = ctxtime.Sleep(ctx, attachPause)
 		if err != nil {
