@@ -18,7 +18,6 @@ import (
 	"golang.org/x/net/netutil"
 
 	"synod/client"
-	"synod/internal/base/glob"
 	"synod/internal/base/hint"
 	"synod/internal/base/redact"
 	"synod/internal/base/sha256hex"
@@ -135,7 +134,7 @@ func (s *Server) Run(ctx context.Context, started func(*armclient.Info) error) (
 	defer own.Close()
 	err = s.serve(ctx, r, tls.NewListener(netutil.LimitListener(own, connectionsMax), config))
 	if s.Temporary {
-		err = errors.Join(err, s.clear(context.WithoutCancel(ctx), r))
+		err = errors.Join(err, r.driver.StopAll(context.WithoutCancel(ctx)), os.RemoveAll(s.Data)) // made above, so all in it is ours
 	}
 	return err
 }
@@ -492,18 +491,4 @@ func (r *running) handler() http.Handler {
 		}
 		r.api.ServeHTTP(w, q)
 	})
-}
-
-// clear stops the nodes of a temporary server and removes its directory.
-func (s *Server) clear(ctx context.Context, r *running) error {
-	err := r.driver.StopAll(ctx)
-	// Remove only known names, so that a wrong path cannot cause further losses.
-	for _, name := range []string{"networks", "releases", "operator", "backups", "scratch", "metrics", "tables", "attached"} {
-		err = errors.Join(err, os.RemoveAll(s.path(name)))
-	}
-	files, globErr := glob.In(s.Data, "*")
-	for _, f := range files {
-		err = errors.Join(err, os.Remove(f))
-	}
-	return errors.Join(err, globErr, os.Remove(s.Data))
 }
