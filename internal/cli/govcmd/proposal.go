@@ -84,7 +84,7 @@ signed; see synod proposal submit.`,
 			return err
 		}
 		propose.ShowMargins(ctx, env.Stderr, cl.Governance, body)
-		propose.WarnOfHosts(ctx, env, cl, body)
+		propose.WarnOfNodes(ctx, env, cl, body)
 		err = propose.ConfirmHistory(ctx, cmd, cl, body)
 		if err != nil {
 			return err

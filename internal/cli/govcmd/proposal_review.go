@@ -67,7 +67,7 @@ type review struct {
 	Summaries []string `json:"summaries,omitempty"`
 	// Upgrade is set if the proposal is exactly that of synod constitution upgrade.
 	Upgrade *tally.Upgrade `json:"upgrade,omitempty"`
-	// Warnings say which hosts of seats could read all data, which history would leave with a node, and which would be deleted.
+	// Warnings say which hosts of seats could read all data, which release is too old, which history would leave with a node, and which would be deleted.
 	Warnings []string `json:"warnings,omitempty"`
 	// Removed says that only the service's history has the proposal. Its notes are not read then.
 	Removed bool `json:"removed,omitempty"`
@@ -101,7 +101,7 @@ func readReview(ctx context.Context, env *command.Env, cl *client.Client, id str
 	r.described = propdiff.DescribedIn(electorate.Constitution)
 	r.Title = r.described.TitleAt(ctx, read, body, r.names)
 	r.Summaries = summariesOf(r.described, body)
-	r.Warnings = propdiff.HostWarningsAt(ctx, read, body)
+	r.Warnings = propdiff.NodeWarnings(ctx, read, body)
 	if r.State == client.ProposalOpen {
 		r.removal = history.CheckRemoval(ctx, cl, body)
 		r.lasting = append(propdiff.RetentionWarnings(ctx, cl, body), propdiff.RootWarnings(body)...)

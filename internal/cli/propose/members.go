@@ -70,7 +70,7 @@ func VotesOn(ctx context.Context, cmd *cobra.Command, cl *client.Client, members
 	}
 	v.recordDefaults(ctx, v.favoured)
 	if !v.conn.Env().OnTerminal() { // there, the preview of the vote has said it
-		WarnOfHosts(ctx, v.conn.Env(), cl, body)
+		WarnOfNodes(ctx, v.conn.Env(), cl, body)
 	}
 	if err != nil || !signing.NeedsSigning(body) {
 		return v // the ballot's own request reports an unknown proposal

@@ -53,7 +53,7 @@ func newChange(env *command.Env, spec propose.Spec, done string, plan func(conte
 		if err != nil {
 			return err
 		}
-		propose.WarnOfHosts(ctx, env, cl, body)
+		propose.WarnOfNodes(ctx, env, cl, body)
 		return propose.ConfirmHistory(ctx, c, cl, body)
 	}
 	spec.Plan = func(context.Context, *cobra.Command, *client.Client, client.Action) ([]client.Action, error) {

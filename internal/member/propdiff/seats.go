@@ -37,9 +37,9 @@ func HostWarnings(body []byte, hasSeats bool) (all []string) {
 	return all
 }
 
-// HostWarningsAt is HostWarnings for a running service. It asks the service only about a proposal that allows
+// hostWarningsAt is HostWarnings for a running service. It asks the service only about a proposal that allows
 // virtual nodes, and assumes seats if that fails.
-func HostWarningsAt(ctx context.Context, read Reader, body []byte) []string {
+func hostWarningsAt(ctx context.Context, read Reader, body []byte) []string {
 	actions, _ := tables.ProposedActions(body) // an unreadable proposal has none
 	if !slices.ContainsFunc(actions, allowsVirtualNodes) {
 		return HostWarnings(body, false)
