@@ -418,7 +418,11 @@ func (r *review) compareRemovals() {
 	isOwn := func(id string) bool { return slices.Contains(r.known.Members, synod.MemberID(id)) }
 	var users []majority.Action
 	for _, back := range r.baseline.returnsIn(list) {
-		doubt := finding(Returns, "%s would return, although you have seen its removal: an approval proposes to remove it again", back)
+		verb := "would"
+		if back.Removals[0].Kind == banKey { // the list does not say which keys the ledger's users have
+			verb = "could"
+		}
+		doubt := finding(Returns, "%s %s return, although you have seen its removal: an approval proposes to remove it again", back, verb)
 		doubt.Bans = Names(back.Removals)
 		r.doubt(doubt)
 		if back.Removals[0].Kind == banMember {

@@ -17,6 +17,6 @@ func (in *Input) withSealing(tasks []Task) []Task {
 	}
 	return append(tasks, Task{
 		Kind: KindSealing, Members: in.voters(), Command: "proposal create --action set_sealed_resume --arg allowed=false --vote",
-		Text: why + "Upgrade all nodes, and then propose to turn it off. To keep it, pass set_sealed_resume with allowed=true",
+		Text: why + "Propose to turn it off once no node runs 0.6.0. To keep it, pass set_sealed_resume with allowed=true",
 	})
 }
