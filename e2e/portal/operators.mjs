@@ -83,7 +83,7 @@ try {
   await addReceivers(founder, mail, webhook)
   await found()
   let links = await invite(founder, [member.name], 'Member')
-  await follow(member, links[0], ['keeps accounts', 'Synod managed service, alice'])
+  await follow(member, links[0], ['Keeps a few accounts', 'Synod managed service, alice'])
   await propose(founder, member)
   await member.activated()
   await voteTogether()
