@@ -21,7 +21,7 @@ type Engine struct {
 	newGuest func(hostSide) (guest, error)
 	random   randomness
 	// hashKey seeds QuickJS's hash tables. A caller who knew it could send names that all collide.
-	hashKey [64]byte
+	hashKey [32]byte
 	// govSlots bound how many scripts of governance run at once, and with it memory. Those of
 	// applications are bounded by the front end's queue, for which governance never waits.
 	govSlots chan struct{}

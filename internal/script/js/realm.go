@@ -4,6 +4,7 @@ import (
 	_ "embed"
 	"errors"
 	"fmt"
+	"math/rand/v2"
 )
 
 //go:embed prelude.js
@@ -94,6 +95,7 @@ func (v *vm) setUp(kind realmKind) error {
 
 // start makes the runtime and its context.
 func (v *vm) start() error {
+	v.seeds = rand.NewChaCha8(v.eng.hashKey)
 	v.g.ResetGuard()
 	v.g.Initialize()
 	if v.g.Init() != 0 {

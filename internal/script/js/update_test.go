@@ -39,6 +39,7 @@ func TestDefaultStackKeepsItsDepths(t *testing.T) {
 		"const down = (n) => (n === 0 ? 0 : down(n - 1) + 1); down(2400)",
 		"JSON.parse('['.repeat(7500) + ']'.repeat(7500))",
 		"eval('('.repeat(600) + 1 + ')'.repeat(600))",
+		"eval('String(() => {'.repeat(400) + '})'.repeat(400))",
 		"eval('(' + '{ a: '.repeat(600) + 1 + '}'.repeat(600) + ')')",
 	} {
 		s.deploy(map[string]string{"m.js": fmt.Sprintf("export function f() { %s; return {} }", statement)}, "POST /f m.js f")
@@ -71,5 +72,17 @@ func TestEachEngineHasItsOwnKeyForHashTables(t *testing.T) {
 	}
 	if bytes.Equal(memories[0], memories[1]) {
 		t.Error("two engines start with the same memory, so a caller can compute names that collide")
+	}
+}
+
+func TestMathRandomSharesNoSeedWithTheHashTables(t *testing.T) {
+	v := testkit.Must(newEngineOn(t, Wasm2Go, Config{}).newRealm(realmBare))
+	defer v.g.Close()
+	v.baseline = true
+	v.hostRandom(v.scratch, 8)
+	v.hostRandom(v.scratch+8, 8)
+	seeds := v.g.Memory()[v.scratch:]
+	if bytes.Equal(seeds[:8], seeds[8:16]) {
+		t.Errorf("two seeds are both %x", seeds[:8])
 	}
 }

@@ -3,6 +3,7 @@ package js
 import (
 	"errors"
 	"fmt"
+	"math/rand/v2"
 	"runtime"
 	"strings"
 
@@ -72,6 +73,8 @@ type vm struct {
 	// baseline says that a realm is being built, with a fixed clock and no
 	// randomness but Engine.hashKey, so that equal builds give equal memories.
 	baseline bool
+	// seeds expands that key. Each read gets new bytes, because a bare realm's Math.random shows its own.
+	seeds *rand.ChaCha8
 	// reads counts the calls of read.
 	reads int
 	// described is the table that a function of ccf.rows1 has got last, and description is its text.
@@ -429,7 +432,7 @@ func (v *vm) hostClock() int64 {
 func (v *vm) hostRandom(ptr, n int32) {
 	b := v.g.Writable(ptr, int(uint32(n))) //nolint:gosec // the same bits, as the engine reads them
 	if v.baseline {
-		copy(b, v.eng.hashKey[:])
+		_, _ = v.seeds.Read(b) // never fails
 		return
 	}
 	v.read()
