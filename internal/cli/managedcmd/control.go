@@ -212,8 +212,6 @@ type networkProperties struct {
 	Waiting            *model.Waiting      `json:"waiting,omitempty"`
 	LastBackup         *model.BackupRecord `json:"lastBackup,omitempty"`
 	FinalBackupDays    int                 `json:"finalBackupDays,omitempty"`
-	Revision           int64               `json:"revision,omitempty"`
-	ObservedRevision   int64               `json:"observedRevision,omitempty"`
 	ConstitutionDigest string              `json:"constitutionDigest,omitempty"`
 	ServiceCertificate serviceCertificate  `json:"serviceCertificate,omitempty"`
 }

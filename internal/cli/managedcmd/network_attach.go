@@ -90,7 +90,14 @@ func readTrustFile(env *command.Env, name string) (string, error) {
 // command finds that state.
 func awaitFirstProof(ctx context.Context, cl *armclient.Client, path string) (*networkResource, error) {
 	for {
-		var got networkResource
+		var got struct { // networkProperties has no revisions, because users get it as output, and save it in files
+			networkResource
+			Properties struct {
+				networkProperties
+				Revision         int64 `json:"revision"`
+				ObservedRevision int64 `json:"observedRevision"`
+			} `json:"properties"`
+		}
 		_, err := cl.Do(ctx, armclient.Call{Method: http.MethodGet, Path: path}, &got)
 		if err != nil {
 			return nil, err
@@ -98,7 +105,9 @@ func awaitFirstProof(ctx context.Context, cl *armclient.Client, path string) (*n
 		proven := got.Properties.condition(model.ConditionHistoryProven)
 		isPolled := proven.Status != "Unknown" || proven.Message != ""
 		if isPolled && got.Properties.ObservedRevision == got.Properties.Revision {
-			return &got, nil
+			net := got.networkResource
+			net.Properties = got.Properties.networkProperties
+			return &net, nil
 		}
 		err = ctxtime.Sleep(ctx, attachPause)
 		if err != nil {
