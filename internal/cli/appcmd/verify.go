@@ -244,7 +244,8 @@ func advice(stated, own *appsource.Source) string {
 	case stated == nil:
 		return "ask the proposer for the commit, and for the tool and version that built it"
 	case stated.Synod != own.Synod: // the digest then differs too, if the source has a module of Synod
-		return fmt.Sprintf("the bundle states that Synod %.40q built it, and this is %q: verify with that release", stated.Synod, own.Synod)
+		return fmt.Sprintf("the bundle states that Synod %.40q built it, and this is %q: verify with that release. "+
+			"If there is no such release, or they still differ, do not rely on the bundle", stated.Synod, own.Synod)
 	case stated.Digest == own.Digest:
 		return "the bundle states your source, but is not what that builds to: do not rely on the source that it shows"
 	case stated.Modified || stated.Commit == "":
