@@ -79,8 +79,9 @@ const (
 	// may use; the rest is for functions that check nothing.
 	stackMax = 896 << 10
 	// CCF's stack limit counts machine stack. Frames in linear memory are
-	// smaller, since locals live elsewhere: 5/8 gives a similar depth.
-	stackNumerator, stackDenominator = 5, 8
+	// smaller, since locals live elsewhere. With 7/8 of the default, scripts parse the
+	// deepest JSON that Go's decoder lets into a row, so no row can block a constitution.
+	stackNumerator, stackDenominator = 7, 8
 	// heapMax is the largest heap limit that can be enforced.
 	heapMax = 1 << 30
 	// heapReserve is what the engine's allocator keeps back, to be able to

@@ -21,7 +21,7 @@ export function regexp() { return {body: /^(a+)+$/.test("a".repeat(40) + "b")} }
 export function caught(r) { let deep = 0; const f = () => { deep++; f() }; try { f() } catch (e) { return {body: (e instanceof RangeError) + " " + (deep > 100)} } }
 export function grow() { let s = "x"; for (;;) s += s + Math.random() }
 export function nested() { return {body: JSON.parse("[".repeat(100000))} }
-export function nestedOK() { let s = []; for (let i = 0; i < 5000; i++) s = [s]; return {body: String(JSON.stringify(s).length)} }
+export function nestedOK() { let s = []; for (let i = 0; i < 10000; i++) s = [s]; return {body: String(JSON.stringify(s).length)} }
 export function ok() { return {body: "ok"} }
 export function toJSON() { return {body: {toJSON() { for (;;) {} }}} }
 export async function async() { for (;;) await null }
@@ -78,7 +78,7 @@ func TestHeapStackAndTimeLimitsHold(t *testing.T) {
 			{limitOptions(heap, stack, ms), "/caught", ``, 200, "true true", ""},
 			{limitOptions(heap, stack, 3000), "/grow", ``, 500, ``, messageThrown},
 			{limitOptions(heap, stack, ms), "/nested", ``, 500, ``, messageThrown},
-			{limitOptions(heap, stack, 60_000), "/nestedOK", ``, 200, "10002", ""},
+			{limitOptions(heap, stack, 60_000), "/nestedOK", ``, 200, "20002", ""},
 			{limitOptions(1, 1, 1), "/ok", ``, 500, thrown(memory), messageThrown},
 		} {
 			t.Run(tc.path+tc.body+tc.options, func(t *testing.T) {

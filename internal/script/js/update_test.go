@@ -37,10 +37,11 @@ func TestDefaultStackKeepsItsDepths(t *testing.T) {
 	s.options(limitOptions(100<<20, 1<<20, 300_000))
 	for _, statement := range []string{
 		"const down = (n) => (n === 0 ? 0 : down(n - 1) + 1); down(2400)",
-		"JSON.parse('['.repeat(7500) + ']'.repeat(7500))",
-		"eval('('.repeat(600) + 1 + ')'.repeat(600))",
-		"eval('String(() => {'.repeat(400) + '})'.repeat(400))",
-		"eval('(' + '{ a: '.repeat(600) + 1 + '}'.repeat(600) + ')')",
+		"JSON.stringify(JSON.parse('['.repeat(10000) + ']'.repeat(10000)))", // as deep as Go's decoder takes
+		"JSON.stringify(JSON.parse('{\"a\":'.repeat(10000) + 1 + '}'.repeat(10000)))",
+		"eval('('.repeat(850) + 1 + ')'.repeat(850))",
+		"eval('String(() => {'.repeat(500) + '})'.repeat(500))",
+		"eval('(' + '{ a: '.repeat(850) + 1 + '}'.repeat(850) + ')')",
 	} {
 		s.deploy(map[string]string{"m.js": fmt.Sprintf("export function f() { %s; return {} }", statement)}, "POST /f m.js f")
 		if got := s.do("POST", "/f", ""); got.Status != 200 {
