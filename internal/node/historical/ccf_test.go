@@ -2,7 +2,6 @@ package historical
 
 import (
 	"bytes"
-	"context"
 	"crypto/ecdsa"
 	"crypto/x509"
 	"encoding/json"
@@ -11,6 +10,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -107,10 +107,10 @@ func ccfPast(t testing.TB) *past {
 			return identity.EndorseService(former, first, last, p.key, p.cert)
 		},
 	})
-	ctx, cancel := context.WithCancel(context.Background())
-	done := make(chan error, 1)
-	go func() { done <- p.Run(ctx) }()
-	t.Cleanup(func() { cancel(); <-done }) //nolint:errcheck,gosec // the test only waits for the end
+	// Tests change the configuration, which the timer of Run would read meanwhile.
+	var running sync.WaitGroup
+	running.Go(func() { p.work(t.Context()) })
+	t.Cleanup(running.Wait)
 	return p
 }
 

@@ -175,12 +175,8 @@ func (h *History) limit() int64 {
 func (h *History) Run(ctx context.Context) error {
 	var group sync.WaitGroup
 	defer group.Wait()
-	defer close(h.stopped)
-	for range workers {
-		// Goroutines: the workers and the scan for indexes run until the context ends. Run waits.
-		group.Go(func() { h.runWorker(ctx) })
-	}
-	group.Go(func() { h.follow(ctx) })
+	// Goroutine: it runs until the context ends. Run waits.
+	group.Go(func() { h.work(ctx) })
 	var prepared synod.SeqNo
 	for {
 		select {
@@ -191,6 +187,19 @@ func (h *History) Run(ctx context.Context) error {
 			prepared = h.prepareSignatures(ctx, prepared)
 		}
 	}
+}
+
+// work is the part of Run that does nothing until a reader asks.
+func (h *History) work(ctx context.Context) {
+	var group sync.WaitGroup
+	for range workers {
+		// Goroutines: the workers and the scan for indexes run until the context ends. work waits.
+		group.Go(func() { h.runWorker(ctx) })
+	}
+	group.Go(func() { h.follow(ctx) })
+	<-ctx.Done()
+	close(h.stopped)
+	group.Wait()
 }
 
 // State returns one transaction. See app.History.
