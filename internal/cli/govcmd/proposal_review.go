@@ -101,8 +101,8 @@ func readReview(ctx context.Context, env *command.Env, cl *client.Client, id str
 	r.described = propdiff.DescribedIn(electorate.Constitution)
 	r.Title = r.described.TitleAt(ctx, read, body, r.names)
 	r.Summaries = summariesOf(r.described, body)
-	r.Warnings = propdiff.NodeWarnings(ctx, read, body)
-	if r.State == client.ProposalOpen {
+	if r.State == client.ProposalOpen { // each warning goes by the service's present state
+		r.Warnings = propdiff.NodeWarnings(ctx, read, body)
 		r.removal = history.CheckRemoval(ctx, cl, body)
 		r.lasting = append(propdiff.RetentionWarnings(ctx, cl, body), propdiff.RootWarnings(body)...)
 	}
