@@ -88,7 +88,8 @@ func refuseNetworks(shared *endpoint.SharedPort, next http.Handler) http.Handler
 // A proxy may do that too, with one of the server's own hosts.
 func refuseReuse(own []string, next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		isHost := func(name string) bool { return strings.EqualFold(name, requestedHost(r)) }
+		host := requestedHost(r)
+		isHost := func(name string) bool { return strings.EqualFold(name, host) }
 		mayBeReused := r.ProtoMajor > 1 && r.TLS != nil && r.TLS.ServerName != ""
 		if !mayBeReused || isHost(r.TLS.ServerName) || slices.ContainsFunc(own, isHost) {
 			next.ServeHTTP(w, r)
