@@ -38,9 +38,9 @@ func needsOf(ctx context.Context, n model.Network) (needs.List, error) {
 		if node.Health != model.HealthOk {
 			continue
 		}
-		endpoints, err := readEndpoints(ctx, node.Address, n.Status.ServiceCertificate)
+		list, err := needsAt(ctx, node.Address, n.Status.ServiceCertificate)
 		if err == nil {
-			return needs.Of(endpoints)
+			return list, nil
 		}
 	}
 	return nil, nil
@@ -58,14 +58,12 @@ func needsOfExample(name string) (needs.List, error) {
 	return needs.Of(b.Metadata)
 }
 
-func readEndpoints(ctx context.Context, address, serviceCert string) ([]byte, error) {
+func needsAt(ctx context.Context, address, serviceCert string) (needs.List, error) {
 	c, err := client.Dial("https://"+address,
 		client.WithServiceCertificate([]byte(serviceCert)), client.WithoutProxy(), client.WithTimeout(needsTimeout), client.WithRetries(0))
 	if err != nil {
 		return nil, err
 	}
 	defer c.Close()
-	var endpoints []byte
-	err = c.Governance(ctx, "service/javascript-app?case=original", &endpoints)
-	return endpoints, err
+	return needs.Deployed(ctx, c.Governance)
 }

@@ -2,7 +2,6 @@ package propdiff
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
 
 	"synod/internal/script/needs"
@@ -26,7 +25,7 @@ func releaseWarnings(ctx context.Context, read Reader, body []byte) (all []strin
 		if !needs.LackingAny(name) {
 			continue
 		}
-		list, err := deployedNeeds(ctx, read)
+		list, err := needs.Deployed(ctx, read)
 		switch {
 		case err != nil:
 			all = append(all, fmt.Sprintf("The release %s may be too old for the application, whose needs could not be read.", shown(name, nil)))
@@ -36,13 +35,4 @@ func releaseWarnings(ctx context.Context, read Reader, body []byte) (all []strin
 		}
 	}
 	return all
-}
-
-func deployedNeeds(ctx context.Context, read Reader) (needs.List, error) {
-	var endpoints json.RawMessage
-	err := read(ctx, "service/javascript-app?case=original", &endpoints)
-	if err != nil {
-		return nil, err
-	}
-	return needs.Of(endpoints)
 }

@@ -1,6 +1,7 @@
 package needs
 
 import (
+	"context"
 	"encoding/json"
 	"fmt"
 	"regexp"
@@ -55,7 +56,7 @@ func LackingAny(version string) bool {
 // List has the needs of an application.
 type List []string
 
-// Of returns the needs that app.json states, or the response of /gov/service/javascript-app?case=original.
+// Of returns the needs that app.json states.
 func Of(metadata []byte) (List, error) {
 	var manifest struct {
 		Endpoints map[string]map[string]struct{ OpenAPI json.RawMessage }
@@ -70,6 +71,16 @@ func Of(metadata []byte) (List, error) {
 		}
 	}
 	return stated.With(), nil
+}
+
+// Deployed returns the needs of the application that a service runs. read is Client.Governance, or works like it.
+func Deployed(ctx context.Context, read func(ctx context.Context, path string, out any) error) (List, error) {
+	var endpoints json.RawMessage
+	err := read(ctx, "service/javascript-app?case=original", &endpoints)
+	if err != nil {
+		return nil, err
+	}
+	return Of(endpoints)
 }
 
 // marks matches an endpoint's needs, also where the bundle's JSON is a string in a script.
