@@ -22,4 +22,4 @@ const _ = runMakeGenerateFirst
 
 // If this is undefined, the generated files are of another engine or generator. tools/js-engine
 // says what the name must be.
-const _ = runMakeGenerateAgainForc1241b24r9
+const _ = runMakeGenerateAgainForc1241b24r10
