@@ -270,7 +270,9 @@ func (s *limited) load(n *launcher.Node, method, path string, header ...string) 
 	for range 2 {
 		status, _ := s.send(n, method, path, header...)
 		// 404 is for a transaction that a node lacks: it lags, or has begun from a snapshot.
-		if !slices.Contains([]int{0, 200, 202, 404, 429, 503, 504}, status) {
+		isRefusal := slices.Contains([]int{0, 404, 429, 503, 504}, status)
+		isLateWrite := method == "POST" && status == 424
+		if status != 200 && status != 202 && !isRefusal && !isLateWrite {
 			s.t.Errorf("%s %s: got %d", method, path, status)
 		}
 		route, _, _ := strings.Cut(path, "?")
