@@ -163,6 +163,7 @@ func (s *Suite) compareEntriesOfReleases(ctx context.Context, plan Plan, ours *S
 		s.printf("  no earlier release to compare with: name the directory of its binaries with --release-bin\n")
 		return nil
 	}
+	plan.DefaultTiming = true
 	plan.Binary, err = filepath.Abs(filepath.Join(s.ReleaseBin, plan.Binary))
 	if err != nil {
 		return err
