@@ -95,9 +95,10 @@ func (t *tasks) start(id model.NetworkID, do func()) {
 	})
 }
 
-// due reports whether a network needs a whole backup: by its schedule, or because the newest one is damaged.
+// due reports whether a network needs a whole backup: by its schedule, or because the newest one is damaged or has failed.
 func (r *Runner) due(n model.Network) bool {
-	every, found := n.Desired.Backup.Every, r.backupState(n.ID).survey
+	state := r.backupState(n.ID)
+	every, found := n.Desired.Backup.Every, state.survey
 	// A recovery takes no writes, and members may yet refuse its ledger. Backups of it must not displace earlier ones.
 	if n.Status.RunningState != model.RunningActive {
 		return false
@@ -113,6 +114,10 @@ func (r *Runner) due(n model.Network) bool {
 		return false
 	}
 	if last.IsZero() && isOpen(n) {
+		return true
+	}
+	// A corrected clock or a longer period can make the last backup recent again. Only a success ends the alert.
+	if state.failure != "" {
 		return true
 	}
 	now := r.o.Now()

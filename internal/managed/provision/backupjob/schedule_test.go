@@ -46,6 +46,25 @@ func TestContinuousBackupDoesNotDelayAScheduledOne(t *testing.T) {
 	}
 }
 
+func TestBackupThatFailedUnderAWrongClockIsRepeated(t *testing.T) {
+	t.Parallel()
+	const ahead = 40 * 24 * time.Hour
+	g := newRig(t, model.BackupPolicy{Every: 24 * time.Hour})
+	g.backUp()
+	g.after(ahead).shows("False BackupOverdue")
+	refusing := g.n
+	refusing.Desired.Backup.Target = "store:none"
+	_, err := g.r.Backup(t.Context(), refusing, model.Operation{Input: []byte(`{"scheduled":true}`)}, nil)
+	if err == nil {
+		t.Fatal("a backup without a store has succeeded")
+	}
+	g.after(time.Hour - ahead).shows("False BackupFailed")
+	g.backUpWhenDue()
+	if g.r.due(g.n) {
+		t.Error("a backup is still due after the success")
+	}
+}
+
 func TestReplacedSnapshotsStayForARestore(t *testing.T) {
 	t.Parallel()
 	st, err := backupstore.OpenDir(t.TempDir())
