@@ -1,7 +1,6 @@
 package recoverycmd
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -207,10 +206,14 @@ func (r *recoveryCheck) unchecked(ctx context.Context, cmd *cobra.Command, cl *c
 		return err
 	case offer.IsOpen && r.policy == nil: // it takes no vote and no share, and a member may fetch its share at any time
 		return nil
-	case offer.Ledger() == nil:
+	case offer.Ledger() == nil && (previous == "" || !offer.HasStatement): // else the review refuses a statement of something else
 		return withRemedy(r.askAbout(cmd, recovery.Unreviewed(offer)))
 	}
-	verdict, err := r.review(ctx, cl, offer, cmp.Or(previous, offer.Ledger().ServiceKey), members)
+	lost := previous
+	if lost == "" {
+		lost = offer.Ledger().ServiceKey
+	}
+	verdict, err := r.review(ctx, cl, offer, lost, members)
 	if err != nil {
 		return err
 	}

@@ -111,7 +111,8 @@ var changes = map[string]change{
 	"Offer.Proposals":             ofOffer(harmless, func(o *recovery.Offer) { o.Proposals[ProposalID] = tables.ProposalAccepted }),
 	"Offer.JoinPolicy is missing": ofOffer(doubtful, func(o *recovery.Offer) { o.JoinPolicy = nil }),
 	"Offer.JoinPolicy is wider":   ofOffer(widerPolicy, func(o *recovery.Offer) { o.JoinPolicy = admitBoth() }),
-	"Offer.IsOpen":                ofOffer(doubtful, func(o *recovery.Offer) { o.IsOpen = true }),
+
+	"Offer.IsOpen and Offer.HasStatement": ofOffer(doubtful, func(o *recovery.Offer) { o.IsOpen, o.HasStatement = true, false }),
 }
 
 // arguments are the changes with which a node could try to talk a member into a share. So they come more often.
@@ -208,6 +209,9 @@ func (t *offerTrial) changedOffer(dice *rand.Rand) *recovery.Offer {
 		changeFounder(t.Founder)
 	}
 	key, answer := t.offered()
+	if len(t.later) > 0 {
+		key = keyC // if it followed a changed statement, the offer would be an honest one for another key
+	}
 	for _, name := range t.names {
 		if changes[name].answer != nil {
 			changes[name].answer(&answer)

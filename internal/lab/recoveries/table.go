@@ -80,7 +80,7 @@ var inCI = []string{
 	"an unread join policy (hardware)", "a ban under a dropped key (hardware)", "a ban after the anchor, cut off (hardware)",
 	"keys for virtual nodes (hardware)", "cut (virtual)", "a replaced key (virtual)", "other tables (virtual)", "other tables (hardware)", "no state (virtual)",
 	"an unrecorded snapshot (hardware)", "a vote without effect (hardware)", "a silent keeper (virtual)", "a copy (hardware)",
-	"a vote that has passed (virtual)", "other tables in a copy (virtual)",
+	"a vote that has passed (virtual)", "other tables in a copy (virtual)", "a resume (virtual)",
 }
 
 // Table returns all rows.
