@@ -57,6 +57,7 @@ var (
 	unheard   = Lacks{Step: "the member has named the key there, so this is the row of other tables", Browser: "its single step names the key"}
 
 	onePolicy = Lacks{Keeper: "the story has no ballots for the change of the join policy, so the keeper stops at that"}
+	noBallots = Lacks{Browser: "a browser verifies no ballots, so it asks about each join policy after the one of its first visit"}
 	byFork    = Lacks{Keeper: "the fork stops it, and it can accept none"}
 	unasked   = Lacks{Keeper: "a keeper goes by the digest of the join policy, which stops it too"}
 
@@ -126,7 +127,7 @@ func Table() []Row {
 			s.voteFor(`{"actions":[{"name":"withdraw_release","args":{"release":"1"}}]}`)
 		}},
 		{"a ban that the recovered service has undone", hardware, "readmits", "refused", "refused", repeats, func(s *Scene) { s.BanOtherCode(); s.LedgerPolicy = s.former }},
-		{"a ban that the recovered service keeps", hardware, "", "-", "-", all, (*Scene).BanOtherCode},
+		{"a ban that the recovered service keeps", hardware, "", "-", "-", noBallots, (*Scene).BanOtherCode},
 		{"a ban, and a withheld join policy", hardware, "readmits", "refused", "refused", onePolicy, func(s *Scene) { s.BanOtherCode(); s.LedgerPolicy = nil }},
 		{"more code behind the same digest", hardware, "join_policy", "id", "id", all, func(s *Scene) { s.LedgerPolicy.SNP.Measurements = []string{goodCode, removedCode} }},
 		{"an own vote for a ban, which the node reports", hardware, "banned", "refused", "refused", all, func(s *Scene) { s.voteFor(BanProposal); s.Previous.NotAdmitted = "code" }},
