@@ -50,7 +50,7 @@ func TestDefaultStackKeepsItsDepths(t *testing.T) {
 	}
 }
 
-// QuickJS-ng 0.18.0 gave false for each. The right results are those of Node.js.
+// QuickJS-ng has given false for such expressions; see tools/js-engine/compare.go. Node.js gives true.
 func TestLongStringsCompareLikeShortOnes(t *testing.T) {
 	s := newService(t, Wasm2Go)
 	for _, body := range []string{

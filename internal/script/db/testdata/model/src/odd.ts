@@ -88,6 +88,13 @@ const oddRow = () => ({
   n: below(8) > 0 ? below(9) : oddNumber(),
 })
 
+/** In bulk, 0.6.0 looked for keys in an array with toJSON. The stored JSON counts now, as it always has in put. */
+function withoutToJSON(value: Untyped): unknown {
+  if (Array.isArray(value)) return 'toJSON' in value ? (value as Untyped).toJSON() : value.map(withoutToJSON)
+  if (!value || Object.getPrototypeOf(value) !== Object.prototype) return value
+  return Object.fromEntries(Object.entries(value).map(([name, item]) => [name, withoutToJSON(item)]))
+}
+
 function writeAndMigrate(name: string): void {
   const twins = new Twins(name)
   const options = { key: ['id'], ...oddViews() }
@@ -96,7 +103,8 @@ function writeAndMigrate(name: string): void {
     const method = oneOf(['put', 'put', 'put', 'insert', 'putMany', 'insertMany', 'delete'])
     const row = oddRow()
     const argument = method === 'delete' ? row.id : method.endsWith('Many') ? [row, oddRow()] : row
-    twins.same([options, method, argument], table => table[method](argument))
+    const ofRelease = method.endsWith('Many') ? withoutToJSON(argument) : argument
+    twins.same([options, method, argument], (table, name) => table[method](name.endsWith('-old') ? ofRelease : argument))
   }
   twins.sameMaps(options)
   twins.samePages()
