@@ -56,9 +56,9 @@ func TestLongStringsCompareLikeShortOnes(t *testing.T) {
 	for _, body := range []string{
 		`const joined = "key " + "x".repeat(600), flat = ["key ", "x".repeat(600)].join("");
 		 return joined == flat && flat == joined && !(joined != flat) && joined != flat.toUpperCase() && joined != 0`,
-		`const joined = "0".repeat(600) + "9007199254740993", n = 9007199254740993n;
+		`const joined = "0" + "9007199254740993".padStart(600, "0"), n = 9007199254740993n;
 		 return joined >= n && joined <= n && !(joined < n) && !(n > joined) && joined > n - 1n && n - 1n < joined && joined == n`,
-		`const joined = "0".repeat(600) + "1.5";
+		`const joined = "0" + "1.5".padStart(600, "0");
 		 return joined > 1 && 2 > joined && !(joined > 1n) && !(1n < joined) && !(joined <= 1n)`,
 		`const once = () => { const name = ["a", "b"].join(""), o = {}; o[name] = 1; delete o[name]; return name };
 		 return { [once() + "cd"]: true }.abcd === true`,

@@ -104,7 +104,9 @@ function writeAndMigrate(name: string): void {
     const row = oddRow()
     const argument = method === 'delete' ? row.id : method.endsWith('Many') ? [row, oddRow()] : row
     const ofRelease = method.endsWith('Many') ? withoutToJSON(argument) : argument
-    twins.same([options, method, argument], (table, name) => table[method](name.endsWith('-old') ? ofRelease : argument))
+    twins.same([options, method, argument], (table, name) =>
+      table[method](name.endsWith('-old') ? ofRelease : argument),
+    )
   }
   twins.sameMaps(options)
   twins.samePages()
