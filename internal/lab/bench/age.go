@@ -152,13 +152,13 @@ func (s *Suite) aged(ctx context.Context, c AgeCase) error {
 	case "lone":
 		s.subject, plan.Patience = fmt.Sprintf("%d writes with a signature each", c.Writes), patienceFor(30*c.Writes)
 	case "ccf":
-		binary, err := filepath.Abs(filepath.Join(s.CCFBin, ccfNative))
+		peer, err := plan.forPeer(s.CCFBin, ccfNative)
 		if err != nil {
 			return err
 		}
-		// By default CCF would write all keys after each 10,000 transactions.
-		plan.Binary, plan.Config, plan.SnapshotEvery = binary, ccfConfig, c.Writes
-		plan.DefaultTiming = true
+		plan = peer
+		plan.Config = ccfConfig
+		plan.SnapshotEvery = c.Writes // by default CCF would write all keys after each 10,000 transactions
 		s.subject = "CCF, " + s.subject
 	}
 	return s.with(ctx, plan, func(service *Service) error {

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"path/filepath"
 	"strconv"
 	"strings"
 	"time"
@@ -163,8 +162,7 @@ func (s *Suite) compareEntriesOfReleases(ctx context.Context, plan Plan, ours *S
 		s.printf("  no earlier release to compare with: name the directory of its binaries with --release-bin\n")
 		return nil
 	}
-	plan.DefaultTiming = true
-	plan.Binary, err = filepath.Abs(filepath.Join(s.ReleaseBin, plan.Binary))
+	plan, err = plan.forPeer(s.ReleaseBin, plan.Binary)
 	if err != nil {
 		return err
 	}

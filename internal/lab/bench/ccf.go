@@ -42,10 +42,6 @@ func (s *Suite) measureCCF(ctx context.Context) error {
 		s.printf("\nno CCF to compare with: name a build directory of CCF with --ccf-bin\n")
 		return nil
 	}
-	dir, err := filepath.Abs(s.CCFBin)
-	if err != nil {
-		return err
-	}
 	s.printf("\nBeside CCF, median of %d runs in turn. The ratios are CCF's figure ÷ ours:\n", rounds)
 	defer s.table()()
 	for _, c := range []struct {
@@ -60,8 +56,13 @@ func (s *Suite) measureCCF(ctx context.Context) error {
 		{"JavaScript, reused", "synod-node", ccfScript, 1, scriptBundle("k", "")},
 	} {
 		s.subject = c.name
-		theirs := Plan{Binary: filepath.Join(dir, c.theirs), Nodes: c.nodes, Bundle: c.bundle, Config: ccfConfig, DefaultTiming: true}
-		err := s.with(ctx, Plan{Binary: c.ours, Nodes: c.nodes, Bundle: c.bundle}, func(ours *Service) error {
+		plan := Plan{Binary: c.ours, Nodes: c.nodes, Bundle: c.bundle}
+		theirs, err := plan.forPeer(s.CCFBin, c.theirs)
+		if err != nil {
+			return err
+		}
+		theirs.Config = ccfConfig
+		err = s.with(ctx, plan, func(ours *Service) error {
 			return s.with(ctx, theirs, func(ccf *Service) error { return s.compare(ctx, ours, ccf) })
 		})
 		if err != nil {

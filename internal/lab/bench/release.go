@@ -3,7 +3,6 @@ package bench
 import (
 	"context"
 	"fmt"
-	"path/filepath"
 )
 
 // measureRelease sends the same loads to our nodes and to those of an earlier release, in turn. An
@@ -12,10 +11,6 @@ func (s *Suite) measureRelease(ctx context.Context) error {
 	if s.ReleaseBin == "" {
 		s.printf("\nno earlier release to compare with: name the directory of its binaries with --release-bin\n")
 		return nil
-	}
-	dir, err := filepath.Abs(s.ReleaseBin)
-	if err != nil {
-		return err
 	}
 	s.printf("\nWith an earlier release as the baseline, median of %d runs in turn:\n", rounds)
 	defer s.table()()
@@ -27,10 +22,11 @@ func (s *Suite) measureRelease(ctx context.Context) error {
 		{"JavaScript", Plan{Binary: "synod-node", Nodes: 1, Bundle: scriptBundle("", "")}},
 	} {
 		s.subject = c.name
-		earlier := c.plan
-		earlier.Binary = filepath.Join(dir, c.plan.Binary)
-		earlier.DefaultTiming = true
-		err := s.with(ctx, c.plan, func(ours *Service) error {
+		earlier, err := c.plan.forPeer(s.ReleaseBin, c.plan.Binary)
+		if err != nil {
+			return err
+		}
+		err = s.with(ctx, c.plan, func(ours *Service) error {
 			return s.with(ctx, earlier, func(released *Service) error { return s.compareReleases(ctx, ours, released) })
 		})
 		if err != nil {

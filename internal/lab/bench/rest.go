@@ -3,7 +3,6 @@ package bench
 import (
 	"context"
 	"fmt"
-	"path/filepath"
 	"time"
 )
 
@@ -25,7 +24,7 @@ func (s *Suite) measureRest(ctx context.Context) error {
 			return err
 		}
 		if s.ReleaseBin != "" {
-			plan.Binary, err = filepath.Abs(filepath.Join(s.ReleaseBin, plan.Binary))
+			plan, err = plan.forPeer(s.ReleaseBin, plan.Binary)
 			if err != nil {
 				return err
 			}

@@ -40,10 +40,17 @@ type Plan struct {
 	// Patience is how long to wait for work that depends on the ledger's size; 0 means waitTimeout.
 	Patience time.Duration
 	// DefaultTiming leaves out early_responses, which the other plans have so that they compare with CCF.
-	// CCF and release 0.6.0 do not know that key.
 	DefaultTiming bool
 	// Config has more keys of the nodes' configuration, as paths with dots.
 	Config map[string]any
+}
+
+// forPeer returns the plan for a binary of CCF or of the last release. Neither knows the key early_responses.
+func (p *Plan) forPeer(dir, binary string) (peer Plan, err error) {
+	peer = *p
+	peer.DefaultTiming = true
+	peer.Binary, err = filepath.Abs(filepath.Join(dir, binary))
+	return peer, err
 }
 
 // Service is a service with three members and a user, for measurements.
