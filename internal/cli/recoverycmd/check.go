@@ -206,7 +206,7 @@ func (r *recoveryCheck) unchecked(ctx context.Context, cmd *cobra.Command, cl *c
 		return err
 	case offer.IsOpen && r.policy == nil: // it takes no vote and no share, and a member may fetch its share at any time
 		return nil
-	case offer.Ledger() == nil && (previous == "" || !offer.HasStatement): // else the review refuses a statement of something else
+	case offer.Ledger() == nil && (previous == "" || !offer.HasStatement()): // else the review refuses a statement of something else
 		return withRemedy(r.askAbout(cmd, recovery.Unreviewed(offer)))
 	}
 	lost := previous

@@ -29,11 +29,10 @@ type Offer struct {
 	Holders *holders.List
 	// IsOpen says that the service shows an anchor.
 	IsOpen bool
-	// HasStatement says that the node shows a founding statement of any kind. A node of CCF shows none.
-	HasStatement bool
 
-	recoveries []founded // that have led to Key, newest first
-	marks      [][]byte  // those of Messages that may be a CopyMark
+	hasStatement bool
+	recoveries   []founded // that have led to Key, newest first
+	marks        [][]byte  // those of Messages that may be a CopyMark
 }
 
 // founded is one recovery.
@@ -55,7 +54,7 @@ func NewOffer(key string, answer *founding.Answer, messages [][]byte) *Offer {
 			made[s.ServiceKey] = founded{row, &founding.Checked{Statement: *s, Digest: founding.Digest(row.Statement)}}
 		}
 	}
-	offer := &Offer{Key: key, Messages: messages, IsOpen: answer.Anchor != nil, HasStatement: answer.Current != nil}
+	offer := &Offer{Key: key, Messages: messages, IsOpen: answer.Anchor != nil, hasStatement: answer.Current != nil}
 	offer.marks = slices.DeleteFunc(slices.Clone(messages), func(message []byte) bool {
 		return !bytes.Contains(message, []byte(`copy"`))
 	})
@@ -66,6 +65,9 @@ func NewOffer(key string, answer *founding.Answer, messages [][]byte) *Offer {
 	}
 	return offer
 }
+
+// HasStatement reports whether the node shows a founding statement of any kind. A node of CCF shows none.
+func (o *Offer) HasStatement() bool { return o.hasStatement }
 
 // Path returns the keys that the service claims to have had before, newest first.
 func (o *Offer) Path() []string {

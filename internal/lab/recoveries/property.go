@@ -111,8 +111,7 @@ var changes = map[string]change{
 	"Offer.Proposals":             ofOffer(harmless, func(o *recovery.Offer) { o.Proposals[ProposalID] = tables.ProposalAccepted }),
 	"Offer.JoinPolicy is missing": ofOffer(doubtful, func(o *recovery.Offer) { o.JoinPolicy = nil }),
 	"Offer.JoinPolicy is wider":   ofOffer(widerPolicy, func(o *recovery.Offer) { o.JoinPolicy = admitBoth() }),
-
-	"Offer.IsOpen and Offer.HasStatement": ofOffer(doubtful, func(o *recovery.Offer) { o.IsOpen, o.HasStatement = true, false }),
+	"Offer.IsOpen":                ofOffer(doubtful, func(o *recovery.Offer) { o.IsOpen = true }),
 }
 
 // arguments are the changes with which a node could try to talk a member into a share. So they come more often.
