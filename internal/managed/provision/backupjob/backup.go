@@ -181,12 +181,15 @@ func (r *Runner) protect(ctx context.Context, id model.NetworkID, st backupstore
 	if err == nil && !expires.IsZero() {
 		err = fmt.Errorf("a lifecycle rule of the bucket deletes files of this backup at %s: remove the rule", expires.UTC().Format(time.RFC3339))
 	}
-	if err != nil {
+	if err == nil {
+		err = r.saveBase(ctx, id, st, made.Base)
+	}
+	if err != nil { // the backup is whole, so it has not failed
 		r.dropBase(ctx, id, st)
 		r.o.Log.WarnContext(ctx, "the next backup will copy all files again", "network", id.Name, "err", err.Error())
 		return note + ". The next backup will copy all files again: " + err.Error(), nil
 	}
-	return note, r.saveBase(ctx, id, st, made.Base)
+	return note, nil
 }
 
 func (r *Runner) describeBackup(n model.Network) backup.About {

@@ -52,6 +52,21 @@ func TestBaseIsKeptUntilItsBackupIsDamaged(t *testing.T) {
 	}
 }
 
+// A failure would make the schedule repeat a whole backup every few minutes.
+func TestBackupSucceedsIfItsBaseCannotBeSaved(t *testing.T) {
+	o, st, made := backedUp(t)
+	o.Operator = nil
+	o.Scratch = filepath.Join(t.TempDir(), "a file")
+	err := os.WriteFile(o.Scratch, nil, 0o600)
+	if err != nil {
+		t.Fatal(err)
+	}
+	note, err := New(o).protect(t.Context(), testID, st, made)
+	if err != nil || !strings.Contains(note, "The next backup will copy all files again") {
+		t.Errorf("got %q, %v, want a success that tells of the next backup", note, err)
+	}
+}
+
 // backedUp returns the options of a pod, whose store has the backup "one" of oneFile.
 func backedUp(t *testing.T) (Options, backupstore.Store, *backup.Created) {
 	t.Helper()
