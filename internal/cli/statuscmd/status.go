@@ -27,7 +27,7 @@ can read the data. Then the command lists the proposals that have passed since
 your last call, your tasks with their commands, and what it could not find out.
 
 Where they apply, the command also shows:
-  - nodes whose release has a security advisory
+  - nodes whose release has a security advisory, or is too old for the application
   - users and token issuers whose credentials expire within 30 days
   - a managed network's backups, and what happens after a reboot, as reported by
     the server and not verified
