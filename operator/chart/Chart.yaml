@@ -9,3 +9,5 @@ kubeVersion: ">=1.30.0-0"
 keywords: [synod, ccf, ledger, confidential-computing]
 annotations:
   managed.synod/values-id: source
+  managed.synod/node-digests: ""
+  managed.synod/ledger-digests: ""

@@ -35,7 +35,7 @@ release:
   create: true
   name: "" # the version of the chart. A release never changes: use another name for another image
   architecture: amd64 # of the machines for nodes: amd64 or arm64
-  hostData: # SHA-256 of the binary synod-node in the image. The chart of a release has them
+  hostData: # SHA-256 of the binary synod-node in the image. The chart of a release has them. Another one needs a name
     amd64: ""
     arm64: ""
   allow: {} # what nodes prove on AMD SEV-SNP: see docs/operate/image.md#on-kubernetes

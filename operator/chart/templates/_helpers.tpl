@@ -121,6 +121,20 @@ The new Release would then have the hash of the old binary, and a Release never 
 {{- end }}
 
 {{/*
+Refuses another hash for the Release that has this chart's version as its name. A copy of the values.yaml of 0.6.0
+has the old hashes, and no valuesID that would give it away.
+*/}}
+{{- define "synod.checkHostData" -}}
+{{- $given := dict "node" (index .Values.release.hostData .Values.release.architecture) "ledger" (include "synod.ledgerHostData" .) }}
+{{- range $binary, $digest := $given }}
+{{- $own := index $.Chart.Annotations (printf "managed.synod/%s-digests" $binary) }}
+{{- if and $digest $own (not $.Values.release.name) (not (contains $digest $own)) }}
+{{- fail (printf "a hostData in the values is not the hash of this chart's synod-%s. If you have copied values.yaml, keep only the lines that you have changed. For a binary of your own, also set release.name" $binary) }}
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{/*
 Not empty if the release is a seat, which has no part of the operator.
 Templates ask this first, so old defaults are refused before a template fails at a value that they lack.
 */}}

@@ -48,6 +48,7 @@ spec:
         {{- end }}
       {{- $hostData := index .Values.release.hostData .Values.release.architecture }}
       {{- if and .Values.release.create $hostData }}
+      {{- include "synod.checkHostData" . }}
       initContainers:
         # Registers the release of this chart. It changes nothing if the release exists.
         - name: release

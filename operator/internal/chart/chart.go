@@ -65,7 +65,13 @@ func (c Chart) Release(version string, nodes map[string]string) Chart {
 			c = c.set("values.yaml", "  architecture: ", architecture+" # of the machines for nodes")
 		}
 	}
-	return c
+	return c.withDigests("node", nodes)
+}
+
+// withDigests repeats the digests of a binary in Chart.yaml, which no values can change. The templates compare both.
+func (c Chart) withDigests(binary string, digests map[string]string) Chart {
+	list := strings.Join(slices.Sorted(maps.Values(digests)), " ")
+	return c.set("Chart.yaml", "  managed.synod/"+binary+"-digests: ", strconv.Quote(list))
 }
 
 // WithRegistry returns the chart for images that were pushed to a path, such as registry.example.com/synod.
@@ -78,7 +84,7 @@ func (c Chart) WithLedger(digests map[string]string) Chart {
 	for architecture, digest := range digests {
 		c = c.set("values.yaml", "      "+architecture+": ", `"`+digest+`"`)
 	}
-	return c
+	return c.withDigests("ledger", digests)
 }
 
 // WithValuesID returns the chart with a digest of its version and its defaults, in both files. The templates refuse

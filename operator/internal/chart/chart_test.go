@@ -76,6 +76,27 @@ func TestDefaultsOfAnotherChartAreRefused(t *testing.T) {
 	}
 }
 
+func TestReleaseOfTheChartGetsNoOtherHash(t *testing.T) {
+	own, other := strings.Repeat("0d", 32), strings.Repeat("0c", 32)
+	c := read(t).WithLedger(map[string]string{"amd64": own}).WithValuesID()
+	node := map[string]any{"amd64": other}
+	for name, tt := range map[string]struct {
+		release map[string]any
+		says    string
+	}{
+		"the old node":     {map[string]any{"hostData": node}, "not the hash of this chart's synod-node"},
+		"the old ledger":   {map[string]any{"ledger": map[string]any{"hostData": node}}, "not the hash of this chart's synod-ledger"},
+		"the same ledger":  {map[string]any{"ledger": map[string]any{"hostData": map[string]any{"amd64": own}}}, "<nil>"},
+		"another name":     {map[string]any{"hostData": node, "name": "ours"}, "<nil>"},
+		"without its hash": {map[string]any{"hostData": map[string]any{"amd64": ""}}, "<nil>"},
+	} {
+		_, err := c.Render("synod", "synod", map[string]any{"release": tt.release})
+		if !strings.Contains(fmt.Sprint(err), tt.says) {
+			t.Errorf("%s: got %v, want %s", name, err, tt.says)
+		}
+	}
+}
+
 // Kubernetes would leave a pod on a lost machine for five minutes.
 func TestOperatorAndAPILeaveALostMachine(t *testing.T) {
 	var got []string
