@@ -228,12 +228,7 @@ func (s *Server) prepareRestored(c *call, n *model.Network, g model.Group, in ap
 	if o.record != nil && o.isOther(n.ID) {
 		n.Desired = o.record.Desired
 	}
-	// The address of a store may have keys, and gets the data. So only the network for which it was chosen keeps it.
-	// n may be a failed creation that has only the name of that network.
-	n.Desired.Backup = s.BackupPolicy
-	if o.record != nil && !o.isOther(n.ID) {
-		n.Desired.Backup = o.record.Desired.Backup
-	}
+	n.Desired.Backup = o.backupPolicy(n.ID, s.BackupPolicy)
 	// The earlier choice may be gone or too old by now, and a restore cannot name another release.
 	if name := n.Desired.Release; name != "" && s.CheckRelease != nil && s.CheckRelease(name, n.Desired.Kind) != nil {
 		n.Desired.Release = ""
@@ -259,6 +254,21 @@ func (s *Server) prepareRestored(c *call, n *model.Network, g model.Group, in ap
 	n.Desired.Deleted, n.Desired.DeleteProtection, n.Desired.RunningState = false, false, model.RunningActive
 	n.Status = model.Status{}
 	return f.Err()
+}
+
+// backupPolicy returns the policy of a restored network. That network may take the place of its source, so it keeps a
+// schedule for one of the server's stores. Any other address may have keys, and gets the data: only the network for
+// which it was chosen keeps it.
+func (o origin) backupPolicy(restored model.NetworkID, usual model.BackupPolicy) model.BackupPolicy {
+	if o.record == nil {
+		return usual
+	}
+	source := o.record.Desired.Backup
+	isScheduled := source.Every > 0 || source.Continuous
+	if !o.isOther(restored) || isScheduled && isOwnStore(source.Target) {
+		return source
+	}
+	return usual
 }
 
 // passKind gives a new network the kind of its backup. Without a record, the first users are not known.

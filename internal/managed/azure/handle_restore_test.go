@@ -128,6 +128,37 @@ func TestOnlyTheOwnerOfTheSourceRestores(t *testing.T) {
 	}
 }
 
+func TestNetworkWithANewNameKeepsOnlyAScheduleForAStoreOfTheServer(t *testing.T) {
+	for _, tt := range []struct {
+		source model.BackupPolicy
+		isKept bool
+	}{
+		{model.BackupPolicy{Target: "store:offsite", Every: time.Hour, Keep: 48}, true},
+		{model.BackupPolicy{Target: "store:offsite", Continuous: true}, true},
+		{model.BackupPolicy{Target: "s3://key:secret@bucket", Every: time.Hour}, false},
+		{model.BackupPolicy{Target: "file:///theirs", Every: time.Hour}, false},
+		{model.BackupPolicy{Keep: 3}, false},
+	} {
+		b := newRestoreBench(t)
+		bank := b.named("bank")
+		bank.Desired.Backup = tt.source
+		_, err := b.Store.PutDesired(t.Context(), bank, model.Precondition{}, nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		b.grant("ann", "owner", "/")
+		b.restore(202, "ann", twinPath, "")
+		want := b.BackupPolicy
+		if tt.isKept {
+			want = tt.source
+		}
+		got := b.named("twin").Desired.Backup
+		if got != want {
+			t.Errorf("from %+v: got %+v, want %+v", tt.source, got, want)
+		}
+	}
+}
+
 // Release 0.2.0 did not record which services a network has inherited by a restore in place.
 func TestBackupBelongsToTheNetworkThatRanItsServiceFirst(t *testing.T) {
 	b := newRestoreBench(t)
