@@ -21,7 +21,7 @@ const versionsTimeout = time.Second
 func (s *survey) askNodes(ctx context.Context) {
 	var affected []string
 	serving := command.ServingNodesWithBans(ctx, s.client, versionsTimeout)
-	s.note("the application's needs", s.checkNeeds(ctx, serving))
+	s.read(ctx, "the application's needs", func(ctx context.Context) error { return s.checkNeeds(ctx, serving) })
 	for _, n := range serving {
 		if n.IsBanned {
 			warning := "the join policy no longer allows the code or the firmware of node " + command.ShortID(n.ID) + ", but that node gets each new secret"
@@ -47,6 +47,7 @@ func (s *survey) checkNeeds(ctx context.Context, serving []command.ServingNode) 
 	}
 	list, err := needs.Deployed(ctx, s.client.Governance)
 	if err != nil {
+		s.report.doubtHealth("some nodes may be too old for the application")
 		return err
 	}
 	var lacking []string

@@ -14,14 +14,15 @@ import (
 
 func TestNodeThatIsTooOldForTheApplicationIsNotHealthy(t *testing.T) {
 	for _, tt := range []struct{ version, needs, want string }{
-		{"synod-0.6.0", "rows1", degraded},
-		{"synod-0.6.0", "range", healthy},
-		{"synod-0.7.0", "rows1", healthy},
+		{"synod-0.6.0", `["rows1"]`, degraded},
+		{"synod-0.6.0", `["range"]`, healthy},
+		{"synod-0.6.0", `no JSON`, unknown},
+		{"synod-0.7.0", `["rows1"]`, healthy},
 	} {
 		responses := map[string]string{
 			"/node/version":               fmt.Sprintf(`{"ccf_version":%q}`, tt.version),
 			"/node/network/nodes":         `{"nodes":[]}`,
-			"/gov/service/javascript-app": fmt.Sprintf(`{"endpoints":{"/x":{"GET":{"openapi":{"x-synod-needs":[%q]}}}}}`, tt.needs),
+			"/gov/service/javascript-app": fmt.Sprintf(`{"endpoints":{"/x":{"GET":{"openapi":{"x-synod-needs":%s}}}}}`, tt.needs),
 		}
 		node := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			fmt.Fprint(w, responses[r.URL.Path])
@@ -33,7 +34,7 @@ func TestNodeThatIsTooOldForTheApplicationIsNotHealthy(t *testing.T) {
 		s.client.Close()
 		text := s.report.text()
 		isNamed := strings.Contains(text, "needs Synod 0.7.0 or later, because it uses synod:db")
-		if s.report.Health != tt.want || isNamed != (tt.want == degraded) || len(s.report.Unknown) > 0 {
+		if s.report.Health != tt.want || isNamed != (tt.want == degraded) {
 			t.Errorf("%+v: got\n%s", tt, text)
 		}
 	}
