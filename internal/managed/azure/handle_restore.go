@@ -228,7 +228,7 @@ func (s *Server) prepareRestored(c *call, n *model.Network, g model.Group, in ap
 	if o.record != nil && o.isOther(n.ID) {
 		n.Desired = o.record.Desired
 	}
-	n.Desired.Backup = o.backupPolicy(n.ID, s.BackupPolicy)
+	n.Desired.Backup = s.restoredPolicy(o, n.ID)
 	// The earlier choice may be gone or too old by now, and a restore cannot name another release.
 	if name := n.Desired.Release; name != "" && s.CheckRelease != nil && s.CheckRelease(name, n.Desired.Kind) != nil {
 		n.Desired.Release = ""
@@ -256,19 +256,25 @@ func (s *Server) prepareRestored(c *call, n *model.Network, g model.Group, in ap
 	return f.Err()
 }
 
-// backupPolicy returns the policy of a restored network. That network may take the place of its source, so it keeps a
-// schedule for one of the server's stores. Any other address may have keys, and gets the data: only the network for
-// which it was chosen keeps it.
-func (o origin) backupPolicy(restored model.NetworkID, usual model.BackupPolicy) model.BackupPolicy {
+// restoredPolicy returns the backup policy of a restored network. That network may take the place of its source, so it
+// keeps a schedule for one of the server's stores. Any other address may have keys, and gets the data: only the
+// network for which it was chosen keeps it.
+func (s *Server) restoredPolicy(o origin, restored model.NetworkID) model.BackupPolicy {
 	if o.record == nil {
-		return usual
+		return s.BackupPolicy
 	}
 	source := o.record.Desired.Backup
-	isScheduled := source.Every > 0 || source.Continuous
-	if !o.isOther(restored) || isScheduled && isOwnStore(source.Target) {
+	if !o.isOther(restored) {
 		return source
 	}
-	return usual
+	isScheduled := source.Every > 0 || source.Continuous
+	if !isScheduled || !isOwnStore(source.Target) {
+		return s.BackupPolicy
+	}
+	if s.CheckTarget != nil && s.CheckTarget(source.Target) != nil { // the store has left the server's configuration
+		return s.BackupPolicy
+	}
+	return source
 }
 
 // passKind gives a new network the kind of its backup. Without a record, the first users are not known.

@@ -137,9 +137,13 @@ func TestNetworkWithANewNameKeepsOnlyAScheduleForAStoreOfTheServer(t *testing.T)
 		{model.BackupPolicy{Target: "store:offsite", Continuous: true}, true},
 		{model.BackupPolicy{Target: "s3://key:secret@bucket", Every: time.Hour}, false},
 		{model.BackupPolicy{Target: "file:///theirs", Every: time.Hour}, false},
+		{model.BackupPolicy{Target: "store:gone", Every: time.Hour}, false},
 		{model.BackupPolicy{Keep: 3}, false},
 	} {
 		b := newRestoreBench(t)
+		b.CheckTarget = func(address string) error {
+			return map[string]error{"store:gone": model.ErrNotFound}[address]
+		}
 		bank := b.named("bank")
 		bank.Desired.Backup = tt.source
 		_, err := b.Store.PutDesired(t.Context(), bank, model.Precondition{}, nil)
