@@ -45,7 +45,7 @@ type About struct {
 	Origin synod.SeqNo
 	// Opening tells Append that the service has never been open, so that its ledger has no recovery shares.
 	Opening bool
-	// Recovering tells Append that Service is not open yet, and so has signed none of the files.
+	// Recovering tells Append that Service is not open yet, and so has signed none of the files. Append then begins no backup.
 	Recovering bool
 	// Series is for a Create that cannot share the files of its base: the result of Resume, or "" for a new series.
 	Series string
@@ -74,20 +74,20 @@ func Append(ctx context.Context, st backupstore.Store, name string, src nodefile
 	if m.Series != "" {
 		return nil, fmt.Errorf("backup %s shares its files, and cannot be extended: delete it", name)
 	}
+	if about.Recovering && m.Service == "" { // its manifest would name a key that has signed none of its files
+		return nil, ErrNothing
+	}
 	before := *m
 	m.forgetPieces(about.Now)
 	if m.Last > 0 {
 		about.Erased = Erased{} // it keeps the files that it has
 	}
 	_, err = m.extend(ctx, st, src, about)
-	if about.Recovering && errors.Is(err, errSnapshot) { // the previous service has signed it. The opening brings a new one
-		return nil, ErrNothing
-	}
 	// The entry that has opened the service may be in a file that is not complete yet.
 	hasOpening := about.Through > 0 && m.Last >= about.Through
 	noShares := about.Opening || (m.NoRecoveryShares && !hasOpening)
 	if about.Recovering {
-		about.Service = cmp.Or(m.Service, about.Service)
+		about.Service = m.Service
 	}
 	outdated := noShares != m.NoRecoveryShares || (hasOpening && m.Service != about.Service)
 	outdated = outdated || (hasOpening && about.Now.Before(m.UpdatedAt)) // the clock was set back

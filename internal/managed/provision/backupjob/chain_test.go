@@ -121,6 +121,13 @@ func TestContinuousBackupGoesOnOnlyThroughRecoveriesThatKeepIt(t *testing.T) {
 
 	status.Inherited = g.n.Status.Lineage() // a copy on another server
 	g.nextService()
+	status.ServiceStatus = "Recovering"
+	err = round("1-2a", "3-4a", "5-6b", "7-8b", "9-9b")
+	if !errors.Is(err, backup.ErrNothing) {
+		t.Errorf("got %v, although a backup under the new key would not verify before the opening", err)
+	}
+	g.holds(first, second)
+	status.ServiceStatus = "Open"
 	g.must(round("1-2a", "3-4a", "5-6b", "7-8b", "9-9b"))
 	g.holds(first, second, ownName())
 }
