@@ -35,7 +35,8 @@ func (s *survey) askNodes(ctx context.Context) {
 			affected = append(affected, n.Name+" runs "+n.Version)
 		}
 	}
-	if len(affected) > 0 {
+	s.known.HasOldNodes = len(affected) > 0
+	if s.known.HasOldNodes {
 		s.warn("known vulnerabilities are not fixed, because %.400s: %s", strings.Join(affected, ", "), oldest.AdvisoryAdvice)
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"synod/client"
+	"synod/internal/consortium/todo"
 	"synod/internal/crypto/identity"
 	"synod/internal/lab/testkit"
 )
@@ -28,7 +29,7 @@ func TestNodeThatIsTooOldForTheApplicationIsNotHealthy(t *testing.T) {
 			fmt.Fprint(w, responses[r.URL.Path])
 		}))
 		t.Cleanup(node.Close)
-		s := survey{report: report{Health: healthy}}
+		s := survey{known: &todo.Input{}, report: report{Health: healthy}}
 		s.client = testkit.Must(client.Dial(node.URL, client.WithServiceCertificate([]byte(identity.CertPEM(node.Certificate().Raw)))))
 		s.askNodes(t.Context())
 		s.client.Close()
@@ -36,6 +37,9 @@ func TestNodeThatIsTooOldForTheApplicationIsNotHealthy(t *testing.T) {
 		isNamed := strings.Contains(text, "needs Synod 0.7.0 or later, because it uses synod:db")
 		if s.report.Health != tt.want || isNamed != (tt.want == degraded) {
 			t.Errorf("%+v: got\n%s", tt, text)
+		}
+		if s.known.HasOldNodes != (tt.version == "synod-0.6.0") {
+			t.Errorf("%+v: the list of tasks is told the opposite about old nodes", tt)
 		}
 	}
 }

@@ -64,6 +64,8 @@ type Input struct {
 	Electorate     *tally.Electorate
 	Status         tables.ServiceStatus
 	FoundedSealing *govwire.FoundedSealing
+	// HasOldNodes says that some nodes have a known vulnerability, so that their upgrade comes first.
+	HasOldNodes bool
 	// Certificate is the service's, in PEM.
 	Certificate string
 	// Nodes has the IDs of the service's nodes. Read sets it only if a proposal names a node.
@@ -172,9 +174,10 @@ func (in *Input) votes() []Task {
 	return tasks
 }
 
-// newRules offers an upgrade of the constitution, unless a proposal for it is open.
+// newRules offers an upgrade of the constitution, unless a proposal for it is open. The vote for new nodes would drop
+// that proposal.
 func (in *Input) newRules() []Task {
-	if in.Electorate == nil {
+	if in.Electorate == nil || in.HasOldNodes {
 		return nil
 	}
 	upgrade, _ := in.Electorate.Upgrade() // there is none for rules that are up to date, or are the members' own

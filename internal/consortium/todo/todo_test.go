@@ -93,6 +93,7 @@ func TestList(t *testing.T) {
 		"nothing":    {},
 		"activation": {changes: changes{inactive}, want: "activation [c] network join"},
 		"old rules":  {changes: changes{oldRules}, want: "rules [a b c] constitution upgrade"},
+		"old nodes":  {changes: changes{oldRules, func(in *Input) { in.HasOldNodes = true }}},
 		"vote":       {changes: changes{proposed(setUser)}, want: vote},
 		"lost vote":  {changes: changes{proposed(setUser, "b", "c")}, want: "withdrawal [a] proposal withdraw p"},
 

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"synod/client"
+	"synod/internal/base/oldest"
 	"synod/internal/consortium/tally"
 	"synod/internal/consortium/todo"
 	"synod/internal/managed/model"
@@ -29,6 +30,7 @@ func ReadTasks(ctx context.Context, n model.Network, c *client.Client, electorat
 	if err != nil {
 		return nil, err
 	}
+	in.HasOldNodes = oldest.HasAdvisory(n.Status.Release)
 	if in.IsRecovering() && n.Status.Waiting.ForPeople() { // else keepers or the operator act
 		r, err := c.Recovery(ctx)
 		if err != nil {
