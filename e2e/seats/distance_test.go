@@ -86,7 +86,7 @@ func TestDistantPartiesLoseNoCommit(t *testing.T) {
 	writes := w.startWriter()
 
 	t.Log("a write that takes two election timeouts to replicate costs no election")
-	service := testkit.Must(w.connect(t.Context(), client.WithCallTimeout(patience)))
+	service := testkit.Must(w.connectPatiently(t.Context()))
 	defer service.Close()
 	before := testkit.Must(service.Write(t.Context(), "/app/notes/before", "x", nil))
 	large := client.Request{Method: "POST", Path: "/app/notes/large", Body: []byte(strings.Repeat("x", 7<<20))}

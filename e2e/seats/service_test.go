@@ -23,8 +23,13 @@ import (
 
 // connect returns a client that has only the trust file of the founding, and all addresses.
 func (w *world) connect(ctx context.Context, opts ...client.Option) (*client.Service, error) {
+	return w.connectPatiently(ctx, append(opts, client.WithTimeout(3*time.Second))...)
+}
+
+// connectPatiently leaves the client its default time limits.
+func (w *world) connectPatiently(ctx context.Context, opts ...client.Option) (*client.Service, error) {
 	opts = append(opts, client.WithPolicyFile(w.bob.path("trust.json")), client.WithNodes(w.bob.url(), w.carol.url()),
-		client.WithTimeout(3*time.Second), client.WithoutProxy(), client.WithLogger(slog.New(slog.DiscardHandler)))
+		client.WithoutProxy(), client.WithLogger(slog.New(slog.DiscardHandler)))
 	return client.Connect(ctx, w.alice.url(), opts...)
 }
 
