@@ -90,7 +90,7 @@ func TestDistantPartiesLoseNoCommit(t *testing.T) {
 	defer service.Close()
 	before := testkit.Must(service.Write(t.Context(), "/app/notes/before", "x", nil))
 	large := client.Request{Method: "POST", Path: "/app/notes/large", Body: []byte(strings.Repeat("x", 7<<20))}
-	testkit.Must(service.Client().Do(t.Context(), large))
+	testkit.Must(service.Call(t.Context(), large)) // it repeats the write with its key if the node stops waiting for the commit
 	after := testkit.Must(service.Write(t.Context(), "/app/notes/large", "x", nil))
 	if after.TxID.View != before.TxID.View {
 		t.Errorf("the writes around it are %s and %s", before.TxID, after.TxID)
