@@ -46,6 +46,7 @@ func TestSoak(t *testing.T) {
 	s := startSoak(t)
 	events := []func(){s.redeploy, s.changeMembers, s.refreshTokens, s.elect, s.snapshot}
 	each := (*flagRequests-1)/(*flagRounds*soakStep) + 1
+	s.letEachLead(each)
 	// A primary holds about 7 MB more than a follower, so a node's own samples would differ by who won the elections.
 	samples := map[string][]sample{}
 	start := time.Now()
@@ -67,6 +68,16 @@ func TestSoak(t *testing.T) {
 	t.Logf("requests that were sent again: %v; CPU time: %v", s.refused, cpuTimes(s.PIDs()))
 	for who, all := range samples {
 		checkFlat(t, who, all)
+	}
+}
+
+// letEachLead runs before the first sample. A node keeps about 10 MB from its first term as the primary, and no more
+// from later ones, so a first term late in the test would look like a leak.
+func (s *soak) letEachLead(each int) {
+	hasLed := map[int]bool{s.findPrimary(-1): true}
+	for len(hasLed) < len(s.Nodes) {
+		s.under(each, s.elect)
+		hasLed[s.findPrimary(-1)] = true
 	}
 }
 
