@@ -183,13 +183,23 @@ func TestBackupOfPrunedFilesFailsWithoutTheirSnapshot(t *testing.T) {
 // On hardware, a node refuses a snapshot from before the last recovery, and a pruned ledger cannot stand in for it.
 func TestContinuousBackupOfAPrunedLedgerWaitsForItsRecovery(t *testing.T) {
 	t.Parallel()
-	n := newPruningNode(t)
-	n.prune(100)
+	n, st := newPruningNode(t), newMemory()
+	n.prune(15)
+	n.has(earlySnapshot)
+	first := testkit.Must(n.create(st, "first", nil))
+	n.about.Service = first.Check.Services[0].Certificate
+	testkit.Must(Append(t.Context(), st, "live", n, n.about))
+
+	// The backup needs the later snapshot, which the previous service has rightly signed.
+	n.has(earlySnapshot, lateSnapshot)
+	n.about.Origin = first.Check.Service().Since.SeqNo
 	n.about.Service = testkit.Must(identity.NewMember("service", "", time.Now())).CertPEM
 	n.about.Recovering = true
-	_, err := Append(t.Context(), newMemory(), "live", n, n.about)
-	if !errors.Is(err, ErrNothing) {
-		t.Errorf("got %v, although the previous service has rightly signed the snapshot", err)
+	for _, name := range []string{"live", "new"} {
+		_, err := Append(t.Context(), st, name, n, n.about)
+		if !errors.Is(err, ErrNothing) {
+			t.Errorf("%s: got %v, want that it waits", name, err)
+		}
 	}
 }
 

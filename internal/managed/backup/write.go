@@ -83,6 +83,9 @@ func Append(ctx context.Context, st backupstore.Store, name string, src nodefile
 		about.Erased = Erased{} // it keeps the files that it has
 	}
 	_, err = m.extend(ctx, st, src, about)
+	if about.Recovering && errors.Is(err, errSnapshot) { // the previous service has signed it. The opening brings a new one
+		return nil, ErrNothing
+	}
 	// The entry that has opened the service may be in a file that is not complete yet.
 	hasOpening := about.Through > 0 && m.Last >= about.Through
 	noShares := about.Opening || (m.NoRecoveryShares && !hasOpening)
