@@ -14,6 +14,7 @@ import (
 	"synod/internal/consortium/todo"
 	"synod/internal/managed/model"
 	"synod/internal/managed/notify"
+	"synod/internal/member/ask"
 	"synod/internal/member/candidate"
 	"synod/internal/member/keeper"
 	"synod/internal/member/records"
@@ -30,7 +31,7 @@ func ReadTasks(ctx context.Context, n model.Network, c *client.Client, electorat
 	if err != nil {
 		return nil, err
 	}
-	in.HasOldNodes = oldest.HasAdvisory(n.Status.Release)
+	in.HasOldNodes = oldest.HasAdvisory(ask.Version(ctx, c)) // a release can have any name, and an attached network has none
 	if in.IsRecovering() && n.Status.Waiting.ForPeople() { // else keepers or the operator act
 		r, err := c.Recovery(ctx)
 		if err != nil {

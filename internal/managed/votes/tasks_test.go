@@ -3,16 +3,33 @@ package votes
 import (
 	"path/filepath"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
 	"synod"
+	"synod/client"
 	"synod/internal/consortium/tally"
 	"synod/internal/consortium/todo"
 	"synod/internal/lab/testkit"
 	"synod/internal/managed/model"
 	"synod/internal/managed/notify"
 )
+
+func TestNodeTellsWhetherItIsOld(t *testing.T) {
+	var state atomic.Value
+	n := newNetwork(t, &state)
+	n.Status.Release = "ours"
+	c := testkit.Must(client.Dial("https://"+n.Status.Nodes[0].Address, client.WithServiceCertificate([]byte(n.Status.ServiceCertificate))))
+	defer c.Close()
+	for name, want := range map[string]bool{"Old": true, "Accepted": false} {
+		state.Store(name)
+		in := testkit.Must(ReadTasks(t.Context(), n, c, &tally.Electorate{}))
+		if in.HasOldNodes != want {
+			t.Errorf("%s: got old nodes %t, want %t", name, in.HasOldNodes, want)
+		}
+	}
+}
 
 // The watcher restarts before each round.
 func TestMembersAreCalledOnceForEachTask(t *testing.T) {

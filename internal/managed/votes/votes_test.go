@@ -27,13 +27,15 @@ var proposalID, memberID = strings.Repeat("a", 64), strings.Repeat("b", 64)
 
 // newNetwork returns a network with one proposal in a state. In the state "", its node fails. The proposal
 // opens the service, which in the state "Dead" has happened otherwise. In the states "Keepers" and "People", it
-// opens a recovery that waits for these.
+// opens a recovery that waits for these. In the state "Old", its node runs release 0.6.0.
 func newNetwork(t *testing.T, state *atomic.Value) model.Network {
 	t.Helper()
 	node := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		switch last := path.Base(r.URL.Path); {
 		case state.Load() == "":
 			w.WriteHeader(http.StatusInternalServerError)
+		case last == "version" && state.Load() == "Old":
+			fmt.Fprint(w, `{"ccf_version":"synod-0.6.0"}`)
 		case last == "info" && state.Load() == "Dead":
 			fmt.Fprint(w, `{"status":"Open"}`)
 		case last == "info" && (state.Load() == "Keepers" || state.Load() == "People"), last == "recovery":
