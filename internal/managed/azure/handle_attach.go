@@ -64,7 +64,7 @@ func checkAttachedChange(before model.Desired, n model.Network) error {
 }
 
 func checkHasFiles(d model.Desired) error {
-	if d.Attached.FilesURL == "" && (d.Backup.Every > 0 || d.Backup.Continuous) {
+	if d.Attached.FilesURL == "" && d.Backup.IsAutomatic() {
 		return errorf(http.StatusConflict, model.CodeOperationNotAllowed, "filesUrl",
 			"A backup schedule needs the network's ledger files. Attach the network with --files-url, or end the schedule.")
 	}

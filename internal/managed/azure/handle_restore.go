@@ -267,8 +267,7 @@ func (s *Server) restoredPolicy(o origin, restored model.NetworkID) model.Backup
 	if !o.isOther(restored) {
 		return source
 	}
-	isScheduled := source.Every > 0 || source.Continuous
-	if !isScheduled || !isOwnStore(source.Target) {
+	if !source.IsAutomatic() || !isOwnStore(source.Target) {
 		return s.BackupPolicy
 	}
 	if s.CheckTarget != nil && s.CheckTarget(source.Target) != nil { // the store has left the server's configuration

@@ -183,6 +183,9 @@ type BackupPolicy struct {
 	Continuous bool `json:"continuous,omitempty"`
 }
 
+// IsAutomatic reports whether the server makes backups without a request.
+func (p BackupPolicy) IsAutomatic() bool { return p.Every > 0 || p.Continuous }
+
 // DefaultBackupPolicy returns the policy of a new network.
 func DefaultBackupPolicy() BackupPolicy { return BackupPolicy{Every: 24 * time.Hour, Keep: 7} }
 

@@ -25,7 +25,7 @@ func (r *Runner) Report(n *model.Network) {
 	if state.whole.Share != "" {
 		s.LastWholeBackup = state.whole.At
 	}
-	promised := policy.Every > 0 || policy.Continuous
+	promised := policy.IsAutomatic()
 	onOwnDisk := slices.Contains(r.onOwnDisk, cmp.Or(policy.Target, "store:default")) || state.survey.covers(*n) && state.survey.onOwnDisk
 	switch {
 	case promised && onOwnDisk:

@@ -80,11 +80,10 @@ func (r *Runner) newScrubbers(target string) *scrubbers {
 // surveyDue reports whether a network has or should have backups, and the last survey is too old.
 func (r *Runner) surveyDue(n model.Network) bool {
 	policy, last := n.Desired.Backup, r.backupState(n.ID).survey
-	promised := policy.Every > 0 || policy.Continuous
 	made := n.Status.LastBackup != nil || !n.Status.LastWholeBackup.IsZero()
 	// Without a store of its own, each backup of a network names one. That is no fault, and leaves nothing to survey.
 	hasStore := policy.Target != "" || r.o.Stores.HasDefault()
-	if !promised && (!made || !hasStore) {
+	if !policy.IsAutomatic() && (!made || !hasStore) {
 		return false
 	}
 	return last.target != policy.Target || !r.within(last.began, surveyEvery)
