@@ -43,23 +43,22 @@ func checkNeeds(ctx context.Context, warn io.Writer, c *client.Client, bundleJSO
 	if err != nil {
 		return err
 	}
-	var lacking, ofCCF, unknown []string
-	for _, n := range command.ServingNodes(ctx, c, time.Minute) {
+	serving := command.ServingNodes(ctx, c, time.Minute)
+	var ofCCF, unknown []string
+	for _, n := range serving {
 		// The client refuses only the node that gets the proposal, but each node runs the application.
 		err := oldest.Check(n.Name, n.Version)
 		if err != nil {
 			return fmt.Errorf("%w; nothing was proposed", err)
 		}
-		if list.IsLackedBy(n.Version) {
-			lacking = append(lacking, n.Name+" runs "+n.Version)
-		}
 		switch {
 		case needs.IsCCF(n.Version):
-			ofCCF = append(ofCCF, n.Name+" runs "+n.Version)
+			ofCCF = append(ofCCF, n.String())
 		case !needs.Known(n.Version):
 			unknown = append(unknown, n.Name)
 		}
 	}
+	lacking := command.NodesLacking(serving, list)
 	if len(lacking) > 0 {
 		return hint.Add(fmt.Errorf("%s. But %s; nothing was proposed", list, strings.Join(lacking, ", ")),
 			"upgrade or retire these nodes, then deploy again")

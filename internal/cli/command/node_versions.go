@@ -10,6 +10,7 @@ import (
 
 	"synod/client"
 	"synod/internal/node/nodewire"
+	"synod/internal/script/needs"
 	"synod/internal/store/tables"
 )
 
@@ -22,6 +23,20 @@ type ServingNode struct {
 	ID       string
 	Version  string
 	IsBanned bool // the join policy would not admit it again; only ServingNodesWithBans asks for that
+}
+
+// String names the node and its version.
+func (n ServingNode) String() string { return n.Name + " runs " + n.Version }
+
+// NodesLacking describes the nodes that are known to lack one of an application's needs.
+func NodesLacking(nodes []ServingNode, list needs.List) []string {
+	var lacking []string
+	for _, n := range nodes {
+		if list.IsLackedBy(n.Version) {
+			lacking = append(lacking, n.String())
+		}
+	}
+	return lacking
 }
 
 // question asks the node at c.

@@ -32,7 +32,7 @@ func (s *survey) askNodes(ctx context.Context) {
 			})
 		}
 		if oldest.HasAdvisory(n.Version) {
-			affected = append(affected, n.Name+" runs "+n.Version)
+			affected = append(affected, n.String())
 		}
 	}
 	s.known.HasOldNodes = len(affected) > 0
@@ -51,12 +51,7 @@ func (s *survey) checkNeeds(ctx context.Context, serving []command.ServingNode) 
 		s.report.doubtHealth("some nodes may be too old for the application")
 		return err
 	}
-	var lacking []string
-	for _, n := range serving {
-		if list.IsLackedBy(n.Version) {
-			lacking = append(lacking, n.Name+" runs "+n.Version)
-		}
-	}
+	lacking := command.NodesLacking(serving, list)
 	if len(lacking) == 0 {
 		return nil
 	}
