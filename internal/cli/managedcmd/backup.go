@@ -243,9 +243,19 @@ server, they also vote to replace the operator member.
 			return p.JSON(net)
 		}
 		printNetwork(p, &net)
+		printPolicy(p, net.Properties.Backup)
 		return nil
 	})
 	return c
+}
+
+// printPolicy tells the schedule and the store, which a restored network need not share with its source.
+func printPolicy(p *command.Printer, b *api.BackupPolicy) {
+	store := "the server's default store"
+	if b != nil && b.Target != nil {
+		store = cmp.Or(*b.Target, store)
+	}
+	fmt.Fprintf(p.Out, "  Backups go to %s: %s.\n", store, describePolicy(b))
 }
 
 // noteReplaced says what a restore in place replaces. If the network cannot be read, the restore reports why.
