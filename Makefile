@@ -267,7 +267,7 @@ long: needs build clients setup ledger-sdks keycloak $(E2E_DEPS) ## the tests of
 
 race: export SYNOD_SEARCH = make race
 race: race-node ## all unit tests under the race detector
-	$(RACE_ENV) $(call test,check) -p $(CORES) $(RACE) $(call except,./e2e/... $(WATCHED))
+	$(RACE_ENV) $(call test,check) -timeout 2h -p $(CORES) $(RACE) $(call except,./e2e/... $(WATCHED))
 	cd operator && $(RACE_ENV) $(call test,check) -p $(CORES) $(RACE) ./...
 
 year: build ## a managed network lives through many faults
