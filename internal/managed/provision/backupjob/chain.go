@@ -53,6 +53,9 @@ func (r *Runner) continuousChain(ctx context.Context, n model.Network, st backup
 		if err == nil && e.Damage == "" {
 			return e.Name, nil
 		}
+		if e.Manifest == nil && errors.Is(err, backupstore.ErrNotFound) && isRecovering(n) {
+			return "", backup.ErrNothing // it begins when the service is open
+		}
 	}
 	src, err := r.Files(ctx, n)
 	if err != nil {

@@ -1,12 +1,14 @@
 package backupjob
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
 	"log/slog"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 	"time"
 
@@ -130,4 +132,39 @@ func TestContinuousBackupGoesOnOnlyThroughRecoveriesThatKeepIt(t *testing.T) {
 	status.ServiceStatus = "Open"
 	g.must(round("1-2a", "3-4a", "5-6b", "7-8b", "9-9b"))
 	g.holds(first, second, ownName())
+}
+
+func TestCutLedgerIsReportedOnceWhileARecoveryWaits(t *testing.T) {
+	t.Parallel()
+	g := newRig(t, model.BackupPolicy{Continuous: true})
+	var log bytes.Buffer
+	start := func(files ...string) {
+		dir := t.TempDir()
+		for _, f := range files {
+			g.must(os.WriteFile(filepath.Join(dir, "ledger_"+f[:3]+".committed"), []byte(f), 0o600))
+		}
+		g.r.o.Driver = &stopped{dir: dir}
+		g.r.o.Log = slog.New(slog.NewTextHandler(&log, nil))
+		g.r = New(g.r.o)
+	}
+	start("1-2a", "3-4a")
+	g.r.copyContinuous(t.Context(), g.n)
+
+	g.nextService()
+	g.n.Status.ServiceStatus = "Recovering"
+	g.n.Status.CommittedSeqno = 4
+	start("1-2a", "3-4b")
+	for range 10 { // Run's ticks
+		if g.r.continuousDue(g.n) {
+			g.r.copyContinuous(t.Context(), g.n)
+		}
+	}
+	got := strings.Count(log.String(), "the ledger was cut")
+	if got > 1 {
+		t.Errorf("got %d comparisons and warnings, want at most one", got)
+	}
+
+	g.n.Status.ServiceStatus = "Open"
+	g.must(g.r.appendContinuous(t.Context(), g.n))
+	g.listed(firstChainName(g.n, model.ServiceKey(g.n.Status.ServiceCertificate)))
 }
