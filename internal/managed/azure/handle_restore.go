@@ -264,11 +264,11 @@ func (s *Server) restoredPolicy(o origin, restored model.NetworkID) model.Backup
 		return s.BackupPolicy
 	}
 	source := o.record.Desired.Backup
-	if !o.isOther(restored) {
-		return source
-	}
 	if !source.IsAutomatic() || !isOwnStore(source.Target) {
-		return s.BackupPolicy
+		if o.isOther(restored) {
+			return s.BackupPolicy
+		}
+		return source
 	}
 	if s.CheckTarget != nil && s.CheckTarget(source.Target) != nil { // the store has left the server's configuration
 		return s.BackupPolicy

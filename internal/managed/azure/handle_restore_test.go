@@ -258,3 +258,17 @@ func TestRestoreUnderANewNameKeepsNodesAndRoles(t *testing.T) {
 		})
 	}
 }
+
+func TestDeletedNetworkKeepsNoScheduleForALostStore(t *testing.T) {
+	b := newRestoreBench(t)
+	b.want(t, 200, "PATCH", bankPath+ownQuery, `{"properties":{"deleteProtection":false,"backupPolicy":{"target":"store:gone","every":"1h"}}}`)
+	b.want(t, 202, "DELETE", bankPath+ownQuery, "")
+	b.finish(t)
+	b.CheckTarget = func(address string) error { return map[string]error{"store:gone": model.ErrNotFound}[address] }
+	b.grant("ann", "owner", "/")
+	b.restore(202, "ann", bankPath, "")
+	got := b.named("bank").Desired.Backup
+	if got != b.BackupPolicy {
+		t.Errorf("got %+v, want the default policy", got)
+	}
+}
