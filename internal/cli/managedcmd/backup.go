@@ -251,11 +251,11 @@ server, they also vote to replace the operator member.
 
 // printPolicy tells the schedule and the store, which a restored network need not share with its source.
 func printPolicy(p *command.Printer, b *api.BackupPolicy) {
-	store := "the server's default store"
+	store := ""
 	if b != nil && b.Target != nil {
-		store = cmp.Or(*b.Target, store)
+		store = *b.Target
 	}
-	fmt.Fprintf(p.Out, "  Backups go to %s: %s.\n", store, describePolicy(b))
+	fmt.Fprintf(p.Out, "  Its backup policy: %s%s.\n", describePolicy(b), command.Prefixed("; the store is ", store))
 }
 
 // noteReplaced says what a restore in place replaces. If the network cannot be read, the restore reports why.
