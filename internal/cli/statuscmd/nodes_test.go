@@ -38,6 +38,9 @@ func TestNodeThatIsTooOldForTheApplicationIsNotHealthy(t *testing.T) {
 		if s.report.Health != tt.want || isNamed != (tt.want == degraded) {
 			t.Errorf("%+v: got\n%s", tt, text)
 		}
+		if (len(s.report.Unknown) > 0) != (tt.want == unknown) {
+			t.Errorf("%+v: got the unknown parts %v", tt, s.report.Unknown)
+		}
 		if s.known.HasOldNodes != (tt.version == "synod-0.6.0") {
 			t.Errorf("%+v: the list of tasks is told the opposite about old nodes", tt)
 		}

@@ -75,7 +75,10 @@ func TestSoak(t *testing.T) {
 // from later ones, so a first term late in the test would look like a leak.
 func (s *soak) letEachLead(each int) {
 	hasLed := map[int]bool{s.findPrimary(-1): true}
-	for len(hasLed) < len(s.Nodes) {
+	for elections := 0; len(hasLed) < len(s.Nodes); elections++ {
+		if elections == 30 {
+			s.t.Fatalf("only the nodes %v have won one of %d elections", hasLed, elections)
+		}
 		s.under(each, s.elect)
 		hasLed[s.findPrimary(-1)] = true
 	}

@@ -32,7 +32,7 @@ func ReadTasks(ctx context.Context, n model.Network, c *client.Client, electorat
 		return nil, err
 	}
 	in.HasOldNodes = oldest.HasAdvisory(ask.Version(ctx, c)) // a release can have any name, and an attached network has none
-	if in.IsRecovering() && n.Status.Waiting.ForPeople() { // else keepers or the operator act
+	if in.IsRecovering() && n.Status.Waiting.ForPeople() {   // else keepers or the operator act
 		r, err := c.Recovery(ctx)
 		if err != nil {
 			return nil, err
