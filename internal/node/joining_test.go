@@ -210,8 +210,12 @@ func TestJoinFloodNeitherBlocksNodesNorGrowsLedgerFaster(t *testing.T) {
 			s.governWith(floodConstitution)
 			// Under the race detector, listing these megabytes can outlast a request's time limit.
 			waiting := func() int { return s.primary().RowCount(tables.Nodes) - 1 }
-			s.pass(client.Action{Name: "flood", Args: flood})
+			// So can the deciding vote. It has then taken effect all the same.
+			_, err := s.propose(client.Action{Name: "flood", Args: flood})
 			before, a := waiting(), newApplicant(t)
+			if before != flood["count"] {
+				t.Fatalf("%d nodes wait after the flood, want %d: %v", before, flood["count"], err)
+			}
 			if got := s.apply(s.primary(), a); got.status != 200 {
 				t.Errorf("got %d %s, want 200", got.status, got.body)
 			}
