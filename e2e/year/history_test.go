@@ -9,7 +9,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"maps"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -131,37 +130,44 @@ func (w *world) killInBackup() {
 		w.insist(func() error { return w.observer.WriteOnce(w.t.Context()) }) // even a short copy has a marked write
 		w.writeBallast(ballast)
 		before := w.unfinishedCopies()
+		isNew := func(path string) bool { return !slices.Contains(before, path) }
 		w.must("backup", "create", network, "--to", "store:default", "--no-wait")
 		caught := testkit.Poll(30*time.Second, time.Millisecond, func() bool {
 			w.signal(w.server.Process.Pid, syscall.SIGSTOP)
-			now := w.unfinishedCopies()
-			maps.DeleteFunc(now, func(path string, _ bool) bool { return before[path] })
-			if len(now) == 0 {
+			found := slices.ContainsFunc(w.unfinishedCopies(), isNew)
+			if !found {
 				w.signal(w.server.Process.Pid, syscall.SIGCONT)
 			}
-			return len(now) > 0
+			return found
 		})
 		if !caught {
 			return errors.New("no copy was seen in progress")
 		}
+		w.kill(&w.server)
+		left := w.unfinishedCopies()
+		w.log.Printf("the server has left %v", left)
+		w.startServer(*binFlag)
+		if !slices.ContainsFunc(left, isNew) { // a signal does not stop all threads at once
+			return errors.New("the copy was finished before the kill")
+		}
 		return nil
 	})
-	w.kill(&w.server)
-	w.log.Printf("the server has left %v", w.unfinishedCopies())
-	w.startServer(*binFlag)
 }
 
-// unfinishedCopies returns the large copies of ledger files in the server's own store that have no final name.
-func (w *world) unfinishedCopies() map[string]bool {
-	found := map[string]bool{}
+// unfinishedCopies returns the copies of ledger files in the server's own store that have no final name. It leaves
+// out those without a marked write, because the observer would not notice if they outlast an erasure.
+func (w *world) unfinishedCopies() (found []string) {
 	_ = filepath.WalkDir(filepath.Join(w.data, "backups"), func(path string, d fs.DirEntry, err error) error {
 		if err != nil || d.IsDir() {
 			return nil //nolint:nilerr // the server has renamed it, or has not made the store yet
 		}
-		info, err := d.Info()
 		_, isFinal := ledger.ParseName(d.Name())
-		if err == nil && !isFinal && info.Size() > 64<<10 && strings.HasPrefix(d.Name(), "ledger_") {
-			found[path] = true
+		if isFinal || !strings.HasPrefix(d.Name(), "ledger_") {
+			return nil
+		}
+		b, _ := os.ReadFile(path) //nolint:gosec // the test's own directory. A file that has gone has no write
+		if w.observer.HasWrite(b) {
+			found = append(found, path)
 		}
 		return nil
 	})

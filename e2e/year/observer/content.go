@@ -152,3 +152,12 @@ func (r *reader) open(e *entry) []string {
 	}
 	return e.marks
 }
+
+// marksOf returns the marks in a file, both the plain and the encrypted ones.
+func (r *reader) marksOf(c content) []string {
+	marks := slices.Clone(c.plain)
+	for _, e := range c.entries {
+		marks = append(marks, r.open(e)...)
+	}
+	return marks
+}

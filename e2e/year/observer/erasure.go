@@ -47,10 +47,7 @@ func (o *Observer) CheckErasure(ctx context.Context, s Status, cut time.Time) er
 	defer o.reading.Unlock()
 	files, err := o.readFiles(ctx, wanted, !onlyNodes)
 	for _, f := range files {
-		marks := slices.Clone(f.plain)
-		for _, e := range f.entries {
-			marks = append(marks, o.reader.open(e)...)
-		}
+		marks := o.reader.marksOf(f.content)
 		i := slices.IndexFunc(marks, func(mark string) bool { return erased[mark] })
 		if i >= 0 {
 			return fmt.Errorf("HistoryErased is True, but %s has %q: %s", f.path, marks[i], claim.Message)
@@ -58,6 +55,13 @@ func (o *Observer) CheckErasure(ctx context.Context, s Status, cut time.Time) er
 	}
 	o.config.Logf("none of %d files has one of %d erased writes", len(files), len(erased))
 	return err
+}
+
+// HasWrite reports whether the bytes of a file have a write that CheckErasure could find.
+func (o *Observer) HasWrite(b []byte) bool {
+	o.reading.Lock()
+	defer o.reading.Unlock()
+	return len(o.reader.marksOf(o.reader.read(b))) > 0
 }
 
 // erasedBy returns the marks of the writes that a message calls erased, and of those before a cut.
