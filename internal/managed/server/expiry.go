@@ -62,7 +62,7 @@ func (r *running) expiring(ctx context.Context) ([]reminders.Credential, error) 
 	} else {
 		all = append(all, reminders.OfServer(credentials.Served(r.tls)))
 	}
-	tokens, err := r.networks.accounts(r.store).Tokens(ctx, "")
+	tokens, err := r.store.Tokens(ctx, "")
 	if err != nil {
 		return all, err
 	}

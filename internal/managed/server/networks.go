@@ -25,7 +25,7 @@ type Networks struct {
 	// Freshness returns the present limits for the age of a status.
 	Freshness func() model.Freshness
 	// Accounts returns the store of subscriptions, groups, roles and the audit log. own is the server's
-	// own one, to which most calls go. Nil stands for own.
+	// own one, to which most calls go. Nil stands for own. The server calls it once, before it serves.
 	Accounts func(own *model.Store) azure.AccountStore
 	Releases interface {
 		Get(name string) (release.Release, bool)

@@ -119,7 +119,6 @@ func Run(ctx context.Context, o Options, started func(*armclient.Info) error) er
 	// Clients put keys into the address. They must not name Secrets, which may be of other networks.
 	given := backupstore.Policy{Named: stores.Named, S3: true}
 	networks := &audited{Store: store}
-	var setOwn sync.Once // the server asks for the accounts again while requests use the store
 	lease := &operatorLease{cluster: o.Cluster.GetAPIReader(), namespace: o.Namespace}
 	run := func(ctx context.Context) error {
 		var following sync.WaitGroup
@@ -137,7 +136,7 @@ func Run(ctx context.Context, o Options, started func(*armclient.Info) error) er
 		Networks: &server.Networks{
 			Store: networks, Freshness: lease.freshness, Releases: store.Releases(), Stores: given, BackupPolicy: store.DefaultBackup(),
 			Accounts: func(own *model.Store) azure.AccountStore {
-				setOwn.Do(func() { networks.own = own })
+				networks.own = own
 				return &groups{AccountStore: own, own: own, networks: store, namespaces: o.Cluster.GetClient()}
 			},
 			ListBackups: backups.List, FindBackup: backups.Find, BackupFiles: backups, Ledger: f.ledger, AskNode: f.askNode, Polling: f.polling, LogFiles: l.files, Run: run,
