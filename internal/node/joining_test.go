@@ -21,6 +21,7 @@ import (
 	"testing"
 	"time"
 
+	"synod"
 	"synod/client"
 	"synod/internal/crypto/attest"
 	"synod/internal/crypto/identity"
@@ -210,8 +211,11 @@ func TestJoinFloodNeitherBlocksNodesNorGrowsLedgerFaster(t *testing.T) {
 			s.governWith(floodConstitution)
 			// Under the race detector, listing these megabytes can outlast a request's time limit.
 			waiting := func() int { return s.primary().RowCount(tables.Nodes) - 1 }
-			// So can the deciding vote. It has then taken effect all the same.
+			// So can the deciding vote. The node then reports an unknown outcome, but has written the rows.
 			_, err := s.propose(client.Action{Name: "flood", Args: flood})
+			if err != nil && !synod.HasStatus(err, http.StatusFailedDependency) {
+				t.Fatal(err)
+			}
 			before, a := waiting(), newApplicant(t)
 			if before != flood["count"] {
 				t.Fatalf("%d nodes wait after the flood, want %d: %v", before, flood["count"], err)
