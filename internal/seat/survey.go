@@ -164,7 +164,8 @@ func (h *host) checkServes(ctx context.Context, p *peer) error {
 	return nil
 }
 
-// checkRelease refuses a node that reports a release which is too old.
+// checkRelease refuses a node that reports a release which is too old. Package ask has the same check, but would link
+// more cryptography into the measured image.
 func checkRelease(ctx context.Context, cl *client.Client) error {
 	var version nodewire.Version
 	_, _ = cl.Get(ctx, "/node/version", &version) // after a failure, the client asks again before it writes
